@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
@@ -37,20 +38,21 @@ func (c *Client) Event(ctx context.Context, event holdfast.EventRef, opts ...Rea
 }
 
 // Dates returns all dates of an event's show, drafts included, ordered by their start. e is one of them, and is the only
-// one if the show has no others. It makes one read for each other date.
+// one if the show has no others. It reads the other dates concurrently.
 func (c *Client) Dates(ctx context.Context, e *view.Event, opts ...ReadOption) ([]view.Event, error) {
-	dates := []view.Event{*e}
-	for _, id := range e.Dates {
-		if id == e.ID {
-			continue
+	others := slices.DeleteFunc(slices.Clone(e.Dates), func(id holdfast.EventID) bool { return id == e.ID })
+	dates := make([]view.Event, len(others), len(others)+1)
+	err := parallel.Each(len(others), func(i int) (err error) {
+		dates[i], err = c.Event(ctx, holdfast.EventRef{ID: others[i]}, opts...)
+		if errors.Is(err, holdfast.NotFound) {
+			return nil
 		}
-		date, err := c.Event(ctx, holdfast.EventRef{ID: id}, opts...)
-		if err == nil {
-			dates = append(dates, date)
-		} else if !errors.Is(err, holdfast.NotFound) {
-			return nil, err
-		}
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
+	dates = append(slices.DeleteFunc(dates, func(date view.Event) bool { return date.ID == 0 }), *e)
 	slices.SortFunc(dates, func(a, b view.Event) int {
 		return cmp.Or(cmp.Compare(a.Spec.Details.Starts.UnixMs, b.Spec.Details.Starts.UnixMs), cmp.Compare(a.ID, b.ID))
 	})

@@ -47,6 +47,9 @@ func (m *Machine) addBillToResult(e *event, id holdfast.HoldID) {
 		unit = e.units.Next(unit)
 	}
 	r.OrderFee = quote.AmountsOf(quote.OrderFee())
+	if len(e.spec.Prices.Steps) > 0 {
+		r.TypePrices = m.typePrices(e, e.unitsOf(h, nil))
+	}
 }
 
 // addHoldToResultIfOwned copies a hold's data into the command's result, unless the outcome says that the hold is

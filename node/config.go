@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"regexp"
 	"slices"
 	"time"
 
@@ -40,6 +41,9 @@ type Config struct {
 
 	// Zone is the node's failure domain, such as a data centre. Leaders are spread over zones. Empty: none.
 	Zone string
+	// LeaderZones are the zones near the frontends. While a voter in one of them can lead, other nodes do not. Give all nodes
+	// the same value. Empty: all zones are alike.
+	LeaderZones []string
 
 	// AutoReplace applies to a node that has lost its disk and rejoined as a learner. If true, the leader promotes it
 	// to a voter as soon as it has caught up; if false, an operator must. Only the leader's value is used.
@@ -62,6 +66,8 @@ type Config struct {
 	// LogStore selects the storage engine for the Raft logs in Dir. The default is disk.WAL.
 	LogStore disk.LogStore
 
+	// CheckShards returns an error if the process's limits are too low for this many shards, not counting shard 0. It may be nil.
+	CheckShards func(shards int) error
 	// OnRemovals is called with all removed members before the node listens, and when there are more. It may be nil.
 	OnRemovals func([]holdfast.Removal)
 
@@ -105,8 +111,16 @@ func (c Config) check() error {
 	if err := checkName(c.Name); err != nil {
 		return refuse("name", "%v", err)
 	}
-	if err := checkName(c.Zone); c.Zone != "" && err != nil {
-		return refuse("zone", "%v", err)
+	if c.Zone != "" && !zoneSyntax.MatchString(c.Zone) {
+		return refuse("zone", "%q is not %s", c.Zone, zoneRule)
+	}
+	for _, zone := range c.LeaderZones {
+		if !zoneSyntax.MatchString(zone) {
+			return refuse("leader-zones", "%q is not %s", zone, zoneRule)
+		}
+	}
+	if len(c.LeaderZones) > 0 && c.Zone == "" {
+		return refuse("zone", "it is needed with leader-zones")
 	}
 	if c.Dir == "" && c.Disk == nil {
 		return refuse("dir", "a node needs a folder for its data")
@@ -145,6 +159,11 @@ func (c Config) check() error {
 	}
 	return c.Timing.check()
 }
+
+// zoneSyntax allows every value of a Kubernetes label, from which the Helm chart takes the zone.
+var zoneSyntax = regexp.MustCompile(`^[A-Za-z0-9._-]{1,63}$`)
+
+const zoneRule = "1 to 63 letters, digits, dashes, dots or underscores"
 
 // checkName allows only characters that are safe in ids, file names and metrics.
 func checkName(name string) error {

@@ -30,6 +30,7 @@ func TestInvalidConfigNamesTheField(t *testing.T) {
 		"peers":            func(c *Config) { c.Peers = append(c.Peers, "127.0.0.4") },
 		"bootstrap-expect": func(c *Config) { c.BootstrapExpect = 2 },
 		"zone":             func(c *Config) { c.Zone = "Rack 1" },
+		"leader-zones":     func(c *Config) { c.LeaderZones = []string{"a", ""} },
 		"shards":           func(c *Config) { c.Shards = holdfast.ShardsMax + 1 },
 		"heartbeat":        func(c *Config) { c.Timing.HeartbeatTimeout = time.Millisecond },
 		"election":         func(c *Config) { c.Timing.ElectionTimeout = 100 * time.Millisecond },

@@ -192,7 +192,7 @@ func (g *group) servers() []raft.Server {
 	return slices.Clone(f.Configuration().Servers) // cloned, because the Raft library returns a shared slice
 }
 
-// otherVoters returns the other voters, starting with the one that answered most recently.
+// otherVoters returns the other voters: first those in a leader zone, and among equals the one that answered most recently.
 func (g *group) otherVoters() (voters []raft.Server) {
 	sinceAnswer := map[raft.ServerID]time.Duration{}
 	for _, s := range g.servers() {
@@ -206,7 +206,18 @@ func (g *group) otherVoters() (voters []raft.Server) {
 		}
 	}
 	slices.SortFunc(voters, func(a, b raft.Server) int { return cmp.Compare(sinceAnswer[a.ID], sinceAnswer[b.ID]) })
-	return voters
+	others := slices.DeleteFunc(slices.Clone(voters), g.isInLeaderZone)
+	return append(g.inLeaderZones(voters), others...)
+}
+
+func (g *group) isInLeaderZone(s raft.Server) bool {
+	peer, _ := g.peers.ByID(s.ID)
+	return peer.InLeaderZone
+}
+
+// inLeaderZones returns a new slice with those of servers that are in one of Config.LeaderZones.
+func (g *group) inLeaderZones(servers []raft.Server) []raft.Server {
+	return slices.DeleteFunc(slices.Clone(servers), func(s raft.Server) bool { return !g.isInLeaderZone(s) })
 }
 
 // awaitFuture waits until a Raft future completes or ctx ends. It also adds the future to g.futures, so that shutting

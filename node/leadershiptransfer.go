@@ -207,16 +207,25 @@ func (g *group) runTransfer(ctx context.Context, t transferRequest, now time.Dur
 }
 
 // balanceLeaders spreads the leaders of all shards evenly over the nodes, by transferring this shard's leadership to
-// the node chosen by preferredLeader. If this node's clock is wrong, any other node is acceptable. It waits at
-// least Timing.RebalanceInterval after this node became leader, and again after each attempt.
+// the node chosen by preferredLeader. If this node's clock is wrong, any other node is acceptable, and if it is outside the
+// leader zones, any node in them. It waits at least Timing.RebalanceInterval after each attempt, and unless this node is outside
+// those zones, after it became leader.
 func (g *group) balanceLeaders(ctx context.Context, now time.Duration) {
 	tasks := &g.tasks
-	if now-tasks.servingSince < g.timing.RebalanceInterval ||
+	var nearer []raft.Server
+	if !g.peers.Self().InLeaderZone {
+		nearer = slices.DeleteFunc(g.inLeaderZones(g.otherVoters()), func(s raft.Server) bool { return !g.isFitToLead(s) })
+	}
+	if len(nearer) == 0 && now-tasks.servingSince < g.timing.RebalanceInterval ||
 		tasks.lastTransferAt != 0 && now-tasks.lastTransferAt < g.timing.RebalanceInterval {
 		return
 	}
 	skew := g.peers.ClockSkewError()
 	preferred, ok := g.preferredLeader()
+	if !ok && len(nearer) > 0 {
+		preferred = nearer[0]
+		ok = true
+	}
 	if skew == nil && (!ok || string(preferred.ID) == g.nodeID) {
 		return
 	}
@@ -264,9 +273,9 @@ func (g *group) transferIfUnhealthy(ctx context.Context, now time.Duration) {
 	}
 }
 
-// preferredLeader returns the voter that should lead this shard. It orders the voters so that neighbours are in
-// different zones where possible, and assigns the shards to them round-robin. ok is false while the chosen voter cannot
-// lead.
+// preferredLeader returns the voter that should lead this shard. It orders the voters in the leader zones, or else all, so that
+// neighbours are in different zones where possible, and assigns the shards to them round-robin. ok is false while the chosen
+// voter cannot lead.
 func (g *group) preferredLeader() (s raft.Server, ok bool) {
 	voters := slices.DeleteFunc(g.servers(), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
 	if len(voters) == 0 {
@@ -286,12 +295,16 @@ func (g *group) preferredLeader() (s raft.Server, ok bool) {
 		votersInZone[peer.Zone]++
 	}
 	slices.SortStableFunc(voters, func(a, b raft.Server) int { return cmp.Compare(rankInZone[a.ID], rankInZone[b.ID]) })
-	s = voters[int(g.shard)%len(voters)]
-	if string(s.ID) == g.nodeID {
-		return s, true
+	if near := g.inLeaderZones(voters); len(near) > 0 {
+		voters = near
 	}
+	s = voters[int(g.shard)%len(voters)]
+	return s, string(s.ID) == g.nodeID || g.isFitToLead(s)
+}
+
+// isFitToLead reports whether another voter can be asked to lead without need. Each attempt pauses the shard.
+func (g *group) isFitToLead(s raft.Server) bool {
 	peer, known := g.peers.ByID(s.ID)
-	// A node with a wrong clock would refuse, and each attempt pauses the shard.
-	hasRightClock := (peer.ClockOffset + g.peers.ClockSkew()).Abs() <= g.timing.SkewMax
-	return s, known && hasRightClock && g.canLead(peer) && g.hasShownItsDisk(s.ID)
+	hasRightClock := (peer.ClockOffset + g.peers.ClockSkew()).Abs() <= g.timing.SkewMax // otherwise it would refuse
+	return known && hasRightClock && g.canLead(peer) && g.hasShownItsDisk(s.ID)
 }

@@ -53,7 +53,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	n.goroutines.Go(func() { n.followClusterVersion(n.ctx) })
 	n.goroutines.Go(func() { n.watchDirectory(n.ctx) })
 	n.goroutines.Go(func() { n.personKeys.Run(n.ctx) })
-	n.goroutines.Go(func() { n.personKeys.RunSync(n.ctx, pollsPerKeySync*n.cfg.Timing.PeerPoll, n.keySyncMembers) })
+	n.goroutines.Go(func() { n.personKeys.RunSync(n.ctx, n.cfg.Timing.PeerPoll, n.keySyncCluster) })
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -134,14 +135,11 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 	if change == Promote && !g.hasCaughtUp(member.ID) {
 		return refuse("%s has not caught up with the shard's log yet", member.ID)
 	}
-	if peer, known := g.peers.ByID(member.ID); change == Promote && known && peer.PersonKeysMissing {
-		return refuse("%s has not copied the keys to personal data yet", member.ID)
-	}
 	cold := g.coldFiles()
 	if change == Promote && !g.hasColdFiles(member.ID, cold) {
 		return refuse("%s has not copied the files of offloaded events yet", member.ID)
 	}
-	voters := 0
+	var voters []string // after the change
 	healthy := 0
 	answering := 0
 	for _, s := range servers {
@@ -152,7 +150,7 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 		if !voter {
 			continue
 		}
-		voters++
+		voters = append(voters, string(s.ID))
 		if g.hasCaughtUp(s.ID) && g.hasColdFiles(s.ID, cold) {
 			healthy++
 		}
@@ -160,14 +158,18 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 			answering++
 		}
 	}
-	if needed := voters/2 + 1; healthy < needed {
+	if needed := len(voters)/2 + 1; healthy < needed {
 		// A new leader may not have heard from every member yet.
 		settled := g.tasks.servingSince != 0 && g.clock.Monotonic()-g.tasks.servingSince > 2*g.timing.PeerPoll
 		if answering < needed && settled {
 			kind = holdfast.Invalid
 		}
 		return refuse("shard %d would have %d voters, of which %d answer and have caught up, but %d are needed",
-			g.shard, voters, healthy, needed)
+			g.shard, len(voters), healthy, needed)
+	}
+	slices.Sort(voters)
+	if lacking := g.lacksPersonKeys(voterIDs(servers), voters); len(lacking) > 0 {
+		return refuse("the keys to personal data are still being copied to %s", strings.Join(lacking, " and "))
 	}
 	return nil
 }
@@ -183,26 +185,30 @@ const replaceAfter = 10 * time.Second
 
 // replaceWipedVoters looks for a member that came back with an empty disk. Such a member has its old name but a new id,
 // so it appears twice: as a learner (non-voter), and as a voter that no longer answers. Once the learner has caught up,
-// it is promoted and the old voter is removed.
+// it is promoted and the old voter is removed. If the removal must wait, a later call makes it.
 func (g *group) replaceWipedVoters(ctx context.Context) {
 	servers := g.servers()
-	for _, learner := range servers {
-		if learner.Suffrage == raft.Voter || !g.hasCaughtUp(learner.ID) {
+	for _, successor := range servers {
+		if !g.hasCaughtUp(successor.ID) {
 			continue
 		}
-		name := storage.NodeName(string(learner.ID))
+		name := storage.NodeName(string(successor.ID))
 		old := slices.IndexFunc(servers, func(s raft.Server) bool {
-			return s.Suffrage == raft.Voter && storage.NodeName(string(s.ID)) == name &&
+			return s.Suffrage == raft.Voter && s.ID != successor.ID && storage.NodeName(string(s.ID)) == name &&
 				time.Since(g.transport.Acks.Of(s.ID).LastAckAt) > replaceAfter
 		})
 		if old < 0 || string(servers[old].ID) == g.nodeID {
 			continue
 		}
-		g.log.Warn("a member has lost its data and caught up: it votes again", "shard", uint32(g.shard), "peer",
-			string(learner.ID), "before", string(servers[old].ID))
-		for _, c := range []changeRequest{{ctx: ctx, change: Promote, id: learner.ID}, {ctx: ctx, change: Remove, id: servers[old].ID}} {
+		if successor.Suffrage != raft.Voter {
+			g.log.Warn("a member has lost its data and caught up: it votes again", "shard", uint32(g.shard), "peer",
+				string(successor.ID), "before", string(servers[old].ID))
+		} else if peer, _ := g.peers.ByID(servers[old].ID); peer.Reachable(g.timing.PeerPoll) {
+			continue // two running nodes have one name: an operator must choose
+		}
+		for _, c := range []changeRequest{{ctx: ctx, change: Promote, id: successor.ID}, {ctx: ctx, change: Remove, id: servers[old].ID}} {
 			if err := g.changeMember(ctx, c); err != nil {
-				g.log.Warn("the member could not be replaced yet", "shard", uint32(g.shard), "error", err)
+				g.log.Info("the member cannot be replaced yet", "shard", uint32(g.shard), "reason", err)
 				return
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -105,7 +106,7 @@ func TestTwoDisksAreReplacedInTurn(t *testing.T) {
 func TestLearnerCopiesKeysBeforeItVotes(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		c.await("all nodes have exchanged keys", func() bool {
-			return !slices.ContainsFunc(c.Nodes, func(n *node.Node) bool { return !n.PersonKeys().Synced() })
+			return !slices.ContainsFunc(c.Nodes, func(n *node.Node) bool { return n.PersonKeys().SyncedUnder() == nil })
 		})
 		leader := c.awaitLeader(1)
 		wiped := (leader + 1) % 3
@@ -136,6 +137,7 @@ func TestWipedMemberVotesAgainByItself(t *testing.T) {
 						!slices.Contains(voters, c.Nodes[i].Status().ID)
 				})
 			})
+			time.Sleep(time.Second) // a leader shows a change before it is committed
 		}
 		c.Kill(2)
 		c.awaitLeader(1)
@@ -393,6 +395,73 @@ func TestMemberMovesToAnotherAddress(t *testing.T) {
 		c.awaitReady()
 		c.Kill(0)
 		c.awaitLeader(1)
+	})
+}
+
+// Five voters shrink to two. A key that the first majority has acknowledged must not leave with the demoted nodes, however slowly the
+// others copy it.
+func TestVotersChangeOnlyWhenTheKeysHaveMoved(t *testing.T) {
+	inCluster(t, 5, node.Config{}, func(t *testing.T, c *cluster) {
+		c.await("all nodes have exchanged keys", func() bool {
+			return !slices.ContainsFunc(c.Nodes, func(n *node.Node) bool { return n.PersonKeys().SyncedUnder() == nil })
+		})
+		erased := personKey(2).Hold
+		for _, n := range c.Nodes[2:] {
+			must(t, n.PersonKeys().Put(t.Context(), personKey(1)))
+			must(t, n.PersonKeys().Erase(t.Context(), []holdfast.HoldID{erased}))
+		}
+		for leaving := 4; leaving >= 2; leaving-- {
+			id := c.Nodes[leaving].ID()
+			for began := time.Now(); slices.Contains(c.voters(holdfast.Directory), id); time.Sleep(10 * time.Millisecond) {
+				err := c.Nodes[c.awaitLeader(holdfast.Directory)].ChangeMember(t.Context(), holdfast.Directory, node.Demote, id)
+				if time.Since(began) > 5*time.Second {
+					t.Fatalf("n%d cannot be demoted: %v", leaving+1, err)
+				}
+			}
+			lacking := 0
+			for _, n := range c.Nodes[:leaving] {
+				_, keyErr := n.PersonKeys().Get(personKey(1).Hold, personKey(1).Salt)
+				if _, err := n.PersonKeys().Get(erased, personKey(2).Salt); keyErr != nil || !errors.Is(err, holdfast.ErrErased) {
+					lacking++
+				}
+			}
+			if lacking > leaving/2 {
+				t.Errorf("%d of %d voters lack the key or the erasure, and are a quorum", lacking, leaving)
+			}
+		}
+	})
+}
+
+func TestLeadersStayInTheLeaderZones(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newNodes(t, 5, node.Config{Shards: 3, LeaderZones: []string{"a", "b"}})
+		defer c.closeAll()
+		zones := []string{"far", "a", "far", "b", "c"}
+		c.Configure = func(i int, cfg *node.Config) { cfg.Zone = zones[i] }
+		c.openAll()
+		expect := func(after time.Duration, want map[string]int) {
+			t.Helper()
+			time.Sleep(after)
+			leading := map[string]int{}
+			for shard := range holdfast.ShardID(4) {
+				leading[zones[c.awaitLeader(shard)]]++
+			}
+			if !maps.Equal(leading, want) {
+				t.Errorf("the zones lead %v shards, want %v", leading, want)
+			}
+		}
+		expect(time.Minute, map[string]int{"a": 2, "b": 2})
+		c.Kill(1)
+		expect(3*time.Second, map[string]int{"b": 4})
+		c.Kill(3)
+		time.Sleep(time.Minute)
+		c.awaitLeader(1) // another zone
+		c.open(1)
+		expect(3*time.Second, map[string]int{"a": 4})
+		c.open(3)
+		expect(time.Minute, map[string]int{"a": 2, "b": 2})
+		c.Nodes[1].Drain(true)
+		expect(100*time.Millisecond, map[string]int{"b": 4})
 	})
 }
 

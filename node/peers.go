@@ -20,11 +20,13 @@ func (n *Node) peerInfo() transport.PeerInfo {
 		Shards: n.cfg.Shards, BootstrapExpect: n.cfg.BootstrapExpect, ConfiguredPeers: n.cfg.Peers,
 		BuildVersion: n.cfg.Version, ClusterVersion: n.clusterVersion.Get(), ClusterVersionMax: n.clusterVersionMax,
 
-		WallMicros:        n.cfg.Clock.Now().UnixMicro(),
-		DiskLow:           n.storage.DiskLow(),
-		Draining:          n.draining.Load(),
-		LeftCluster:       id.LeftCluster,
-		PersonKeysMissing: !n.personKeys.Synced(),
+		WallMicros:      n.cfg.Clock.Now().UnixMicro(),
+		DiskLow:         n.storage.DiskLow(),
+		Draining:        n.draining.Load(),
+		LeftCluster:     id.LeftCluster,
+		InLeaderZone:    slices.Contains(n.cfg.LeaderZones, n.cfg.Zone),
+		Voters:          n.DirectoryVoters(),
+		KeysSyncedUnder: n.personKeys.SyncedUnder(),
 	}
 }
 

@@ -12,44 +12,65 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/personkeys"
 )
 
-// pollsPerKeySync sets how often nodes exchange the encryption keys of personal data, which Raft does not replicate:
-// once per this many Timing.PeerPoll intervals.
-const pollsPerKeySync = 5
-
 // PersonKeys returns this node's store of encryption keys for buyers' personal data.
 func (n *Node) PersonKeys() *personkeys.Store { return n.personKeys }
 
-// CheckPersonKeys returns an error of kind holdfast.Unavailable while this node is new and has not copied the other
-// nodes' keys and erasures. Clients may ask it in place of a node whose disk it replaces. It would then store a
-// key that was erased, and deny one that was stored.
-func (n *Node) CheckPersonKeys() error {
-	if n.personKeys.Synced() {
-		return nil
+// ID returns the node's id: its name with a random suffix, which changes when its disk is replaced.
+func (n *Node) ID() string { return n.storage.Identity().ID }
+
+// DirectoryVoters returns the sorted ids of the voters in the directory's latest Raft configuration, or nil if this node has
+// none. A key or an erasure is durable when most of them have it.
+func (n *Node) DirectoryVoters() []string {
+	if g := n.shards()[holdfast.Directory].currentGroup(); g != nil {
+		return voterIDs(g.servers())
 	}
-	// A node becomes a voter only after it has copied them.
-	if g := n.shards()[holdfast.Directory].currentGroup(); g != nil && slices.ContainsFunc(g.servers(),
-		func(s raft.Server) bool { return string(s.ID) == g.nodeID && s.Suffrage == raft.Voter }) {
-		return nil
-	}
-	return &holdfast.Error{
-		Kind:    holdfast.Unavailable,
-		Message: "this node is still copying the keys to personal data",
-	}
+	return nil
 }
 
-// keySyncMembers returns the reachable nodes with which this node can exchange the encryption keys of personal data.
-func (n *Node) keySyncMembers() (members []personkeys.Member) {
+func voterIDs(servers []raft.Server) (ids []string) {
+	for _, s := range servers {
+		if s.Suffrage == raft.Voter {
+			ids = append(ids, string(s.ID))
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// keySyncCluster returns the reachable nodes with which this node can exchange the encryption keys of personal data.
+func (n *Node) keySyncCluster() personkeys.Cluster {
 	self := n.storage.Identity()
-	for _, peer := range n.peers.All() {
-		if peer.Reachable(n.cfg.Timing.PeerPoll) && peer.ID != self.ID && peer.Cluster != "" &&
-			peer.Cluster == self.Cluster {
-			members = append(members, personkeys.Member{
-				ID:   peer.ID,
-				Dial: func() (net.Conn, error) { return n.mux.DialKeySync(peer.ID, peer.Address) },
+	cluster := personkeys.Cluster{Self: self.ID, Voters: n.DirectoryVoters()}
+	for _, peer := range n.peers.Others() {
+		if peer.Reachable(n.cfg.Timing.PeerPoll) && peer.ID != self.ID && peer.Cluster != "" && peer.Cluster == self.Cluster {
+			cluster.Others = append(cluster.Others, personkeys.Member{
+				ID:     peer.ID,
+				Voters: peer.Voters,
+				Dial:   func() (net.Conn, error) { return n.mux.DialKeySync(peer.ID, peer.Address) },
 			})
 		}
 	}
-	return members
+	return cluster
+}
+
+// lacksPersonKeys returns the voters that a change of the directory's voters must wait for. A new voter, and most of the voters
+// after the change, must have synced the keys under the voters before it. Then every quorum still finds every key and erasure:
+// see decision 16.
+func (g *group) lacksPersonKeys(before, after []string) (lacking []string) {
+	if g.shard != holdfast.Directory || slices.Equal(before, after) {
+		return nil
+	}
+	hasNewVoter := false
+	for _, id := range after {
+		if peer, _ := g.peers.ByID(raft.ServerID(id)); !slices.Equal(peer.KeysSyncedUnder, before) {
+			lacking = append(lacking, id)
+			hasNewVoter = hasNewVoter || !slices.Contains(before, id)
+		}
+	}
+	if synced := len(after) - len(lacking); synced > len(after)/2 && !hasNewVoter {
+		return nil
+	}
+	return lacking
 }
 
 // serveKeySync answers another node's request to exchange the encryption keys of personal data, and closes the

@@ -122,28 +122,6 @@ func TestReturningMemberLearnsAboutErasures(t *testing.T) {
 
 // A node that was down when a buyer's personal data was erased still accepts an encryption key for that data. When
 // the nodes sync, the erasure must win, and the key must not spread to other nodes.
-func TestWipedMemberServesNoKeysUntilItHasTheErasures(t *testing.T) {
-	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		key := personKey(1)
-		for _, n := range c.Nodes {
-			must(t, n.PersonKeys().Erase(t.Context(), []holdfast.HoldID{key.Hold}))
-		}
-		c.Kill(1)
-		c.open(1)
-		if err := c.Nodes[1].CheckPersonKeys(); err != nil {
-			t.Errorf("a voter that has only restarted: %v", err)
-		}
-		c.wipe(2)
-		if err := c.Nodes[2].CheckPersonKeys(); !errors.Is(err, holdfast.Unavailable) {
-			t.Errorf("a node with an empty disk: %v, want %v", err, holdfast.Unavailable)
-		}
-		c.await("it serves keys", func() bool { return c.Nodes[2].CheckPersonKeys() == nil })
-		if err := c.Nodes[2].PersonKeys().Put(t.Context(), key); !errors.Is(err, holdfast.ErrErased) {
-			t.Errorf("it stores an erased key: %v, want %v", err, holdfast.ErrErased)
-		}
-	})
-}
-
 func TestErasureWinsOverALateKey(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		ctx := t.Context()

@@ -275,7 +275,7 @@ func TestBootstrapWaitsForACorrectClock(t *testing.T) {
 		c.open(1)
 		c.open(2)
 		c.await("the node waits for its clock", func() bool {
-			return strings.Contains(c.Nodes[0].Status().BootstrapWaitReason, "clock")
+			return strings.Contains(c.Nodes[0].Status().WaitReason, "clock")
 		})
 		skew.Store(0)
 		c.awaitReady()

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -9,21 +11,24 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/tally"
+	"github.com/holdfast-db/holdfast/internal/cluster/transport"
+	"github.com/holdfast-db/holdfast/internal/store/disk"
 	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
 // Status is what a node knows about itself and the cluster. Computing it needs neither a leader nor a call to another
 // node.
 type Status struct {
-	Cluster             string // the cluster's id; empty until the node has joined one
-	BootstrapWaitReason string // why the node has not joined a cluster yet
-	ID, Name            string
-	Version             string // version of the build
-	Uptime              time.Duration
-	Ready               bool
-	WallTime            time.Time
-	Shards              []ShardStatus // indexed by shard id; shard 0 is the directory
-	Members             []MemberStatus
+	Cluster        string // the cluster's id; empty until the node has joined one
+	WaitReason     string // what the node waits for, such as "for a leader of shard 2"; empty if it is Ready
+	NoRoomForShard string // why the node should not get one more shard; empty if it can
+	ID, Name       string
+	Version        string // version of the build
+	Uptime         time.Duration
+	Ready          bool
+	WallTime       time.Time
+	Shards         []ShardStatus // indexed by shard id; shard 0 is the directory
+	Members        []MemberStatus
 
 	ClusterVersion    uint8  // version that the cluster runs at; see package upgrade
 	ClusterVersionMax uint8  // newest cluster version that this build supports
@@ -78,29 +83,77 @@ type MemberStatus struct {
 	WallOffset    time.Duration // the node's wall clock minus this node's
 	Draining      bool          // true while an operator keeps this node from leading; see Node.Drain
 	Zone          string        // the node's availability zone; see Config.Zone
-	OnlyVoter     bool          // no other node votes in the directory
+	InLeaderZone  bool          // see Config.LeaderZones
 }
 
 // Ready reports whether the node can serve requests. It must belong to a cluster and, for every shard, either be the
 // active leader, or be in contact with the leader and have caught up since it started.
-func (n *Node) Ready() bool {
-	if n.storage.Identity().Cluster == "" || n.storage.Failed() != nil {
-		return false
+func (n *Node) Ready() bool { return n.WaitReason() == "" }
+
+// WaitReason completes the sentence "The node waits", or returns "" if it is Ready.
+func (n *Node) WaitReason() string {
+	if n.storage.Identity().Cluster == "" {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		return cmp.Or(n.bootstrapWaitReason, "to join a cluster")
+	}
+	if n.storage.Failed() != nil {
+		return "for an operator, because its disk has failed"
 	}
 	for _, s := range n.shards() {
-		g := s.currentGroup()
-		if g == nil || g.applier.haltErr.Load() != nil || g.checkCaughtUpOnce() != nil {
-			return false
-		}
-		_, leader := g.raft.LeaderWithID()
-		leads := g.proposer.isServing()
-		lastContact := g.sinceLeaderContact()
-		if !leads &&
-			(leader == "" || string(leader) == g.nodeID || lastContact < 0 || lastContact > 4*n.cfg.Timing.HeartbeatTimeout) {
-			return false
+		if format := s.currentGroup().waitReason(); format != "" {
+			return fmt.Sprintf(format, s.id)
 		}
 	}
-	return true
+	return ""
+}
+
+// waitReason returns a format for Node.WaitReason that takes the shard's id, or "". g may be nil.
+func (g *group) waitReason() string {
+	switch {
+	case g == nil:
+		return "for shard %s to be opened"
+	case g.applier.haltErr.Load() != nil:
+		return "for an operator, because shard %s is halted"
+	case g.proposer.isServing():
+		return ""
+	}
+	_, leader := g.raft.LeaderWithID()
+	lastContact := g.sinceLeaderContact()
+	hasLeader := leader != "" && string(leader) != g.nodeID && lastContact >= 0 && lastContact <= 4*g.timing.HeartbeatTimeout
+	switch {
+	case hasLeader && g.checkCaughtUpOnce() == nil:
+		return ""
+	case hasLeader:
+		return "to catch up with the leader of shard %s"
+	case len(g.servers()) == 0:
+		return "for the leader of shard %s to add it as a learner, which must reach its Raft address"
+	}
+	return "for a leader of shard %s, which needs a quorum of the voters"
+}
+
+// noRoomForShard returns why this node could run out of disk space, open files or memory with one more shard, or "".
+func (n *Node) noRoomForShard() string {
+	shards := n.shards()
+	if n.cfg.CheckShards != nil {
+		if err := n.cfg.CheckShards(len(shards)); err != nil { // the directory's place counts for the new shard
+			return err.Error()
+		}
+	}
+	var limit int64
+	needed := int64(cmp.Or(n.cfg.HeadroomBytes, disk.HeadroomDefault))
+	for _, s := range shards {
+		if g := s.currentGroup(); g != nil {
+			var left int64
+			limit, left = g.stores.Archive.Growth()
+			needed += left
+		}
+	}
+	if free := int64(n.storage.FreeBytes()); needed+limit > free {
+		return fmt.Sprintf("its archives may grow by %d MiB, but %d MiB of disk are free: enlarge the disk, or lower --archive-mib",
+			(needed+limit)>>20, free>>20)
+	}
+	return ""
 }
 
 // startupLeaderTimeout is how long after opening a node waits for each shard to have a leader. After that, a shard
@@ -148,7 +201,8 @@ func (n *Node) Status() Status {
 		ID:                id.ID,
 		Name:              n.cfg.Name,
 		Version:           n.cfg.Version,
-		Ready:             n.Ready(),
+		WaitReason:        n.WaitReason(),
+		NoRoomForShard:    n.noRoomForShard(),
 		Uptime:            n.cfg.Clock.Monotonic() - n.openedAt,
 		WallTime:          n.cfg.Clock.Now(),
 		Members:           n.members(),
@@ -160,9 +214,7 @@ func (n *Node) Status() Status {
 		ClusterVersionMax: n.clusterVersionMax,
 		AdminAddress:      n.cfg.AdminAddress,
 	}
-	n.mu.Lock()
-	s.BootstrapWaitReason = n.bootstrapWaitReason
-	n.mu.Unlock()
+	s.Ready = s.WaitReason == ""
 	for _, shard := range n.shards() {
 		if g := shard.currentGroup(); g != nil {
 			s.Shards = append(s.Shards, g.status())
@@ -173,17 +225,17 @@ func (n *Node) Status() Status {
 	return s
 }
 
+// members lists the nodes that have answered and have not left, and the directory's members that have not answered. An address
+// in Config.Peers says nothing about the members, so it is listed only until this node has joined a cluster.
 func (n *Node) members() (all []MemberStatus) {
-	var voters []raft.Server
+	var servers []raft.Server
 	if g := n.shards()[holdfast.Directory].currentGroup(); g != nil {
-		voters = slices.DeleteFunc(slices.Clone(g.servers()), func(s raft.Server) bool {
-			return s.Suffrage != raft.Voter
-		})
+		servers = g.servers()
 	}
 	for _, p := range n.peers.All() {
 		// A dead member cannot say that it has left.
 		isGone := p.HasAnswered && !p.Reachable(n.cfg.Timing.PeerPoll) && n.isOutside(p.ID)
-		if p.LeftCluster || isGone {
+		if p.LeftCluster || isGone || !p.HasAnswered && len(servers) > 0 {
 			continue
 		}
 		all = append(all, MemberStatus{
@@ -195,8 +247,17 @@ func (n *Node) members() (all []MemberStatus) {
 			WallOffset:    p.ClockOffset,
 			Draining:      p.Draining,
 			Zone:          p.Zone,
-			OnlyVoter:     len(voters) == 1 && string(voters[0].ID) == p.ID,
+			InLeaderZone:  p.InLeaderZone,
 		})
+	}
+	for _, s := range servers {
+		name := storage.NodeName(string(s.ID))
+		_, hasAnswered := n.peers.ByID(s.ID)
+		hasSuccessor := slices.ContainsFunc(all, func(m MemberStatus) bool { return m.Name == name }) // with an empty disk
+		if !hasAnswered && !hasSuccessor {
+			address, _, _ := strings.Cut(string(s.Address), transport.AddressSeparator)
+			all = append(all, MemberStatus{ID: string(s.ID), Name: name, RaftAddress: address})
+		}
 	}
 	slices.SortFunc(all, func(a, b MemberStatus) int { return strings.Compare(a.RaftAddress, b.RaftAddress) })
 	return all

@@ -53,7 +53,8 @@ func (s *clusterService) Status(context.Context, *api.StatusRequest) (*api.Statu
 func statusMessage(status node.Status) *api.StatusResponse {
 	answer := &api.StatusResponse{
 		Cluster:           status.Cluster,
-		Waiting:           status.BootstrapWaitReason,
+		Waiting:           status.WaitReason,
+		NoRoomForShard:    status.NoRoomForShard,
 		Id:                status.ID,
 		Name:              status.Name,
 		Version:           status.Version,
@@ -225,7 +226,7 @@ func memberList(members []node.MemberStatus) []*api.Member {
 			WallOffsetMs:  m.WallOffset.Milliseconds(),
 			Draining:      m.Draining,
 			Zone:          m.Zone,
-			OnlyVoter:     m.OnlyVoter,
+			InLeaderZone:  m.InLeaderZone,
 		})
 	}
 	return all

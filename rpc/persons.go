@@ -41,12 +41,15 @@ const keysPerCallMax = 1000
 
 var errTooManyKeys = &holdfast.Error{Kind: holdfast.Invalid, Field: "keys", Message: "at most 1,000 keys at once"}
 
+// replica says who answers. Call it before a read and after a write, so that the answer counts only for voters that this node
+// knew at that time.
+func (s *persons) replica() *api.KeyReplica {
+	return &api.KeyReplica{Member: s.node.ID(), Voters: s.node.DirectoryVoters()}
+}
+
 func (s *persons) Put(ctx context.Context, req *api.PutPersonKeysRequest) (*api.PersonKeysResponse, error) {
 	if len(req.GetKeys()) > keysPerCallMax {
 		return nil, errTooManyKeys
-	}
-	if err := s.node.CheckPersonKeys(); err != nil {
-		return nil, err
 	}
 	var keys []holdfast.PersonKey
 	for _, given := range req.GetKeys() {
@@ -58,7 +61,7 @@ func (s *persons) Put(ctx context.Context, req *api.PutPersonKeysRequest) (*api.
 		keys = append(keys, k)
 	}
 	refusals, err := s.node.PersonKeys().PutAll(ctx, keys)
-	answer := &api.PersonKeysResponse{}
+	answer := &api.PersonKeysResponse{Replica: s.replica()}
 	for _, refusal := range refusals {
 		one := &api.PersonKeyResponse{Erased: errors.Is(refusal, holdfast.ErrErased)}
 		if refusal != nil && !one.Erased {
@@ -92,18 +95,19 @@ func (s *persons) Erase(ctx context.Context, req *api.ErasePersonsRequest) (*api
 			return nil, err
 		}
 	}
-	return &api.ErasePersonsResponse{}, s.node.PersonKeys().Erase(ctx, holds)
+	if err := s.node.PersonKeys().Erase(ctx, holds); err != nil {
+		return nil, err
+	}
+	return &api.ErasePersonsResponse{Replica: s.replica()}, nil
 }
 
 func (s *persons) Holds(_ context.Context, req *api.PersonHoldsRequest) (*api.PersonHoldsResponse, error) {
-	if err := s.node.CheckPersonKeys(); err != nil {
-		return nil, err
-	}
+	replica := s.replica()
 	holds, next, err := s.node.PersonKeys().HoldsOfEvent(holdfast.EventID(req.GetEvent()), req.GetFrom())
 	if err != nil {
 		return nil, err
 	}
-	answer := &api.PersonHoldsResponse{Next: next}
+	answer := &api.PersonHoldsResponse{Next: next, Replica: replica}
 	for _, hold := range holds {
 		answer.Holds = append(answer.Holds, hold[:])
 	}
@@ -129,11 +133,12 @@ func (s *persons) Export(req *api.ExportPersonsRequest, stream grpc.ServerStream
 		}
 		return stream.Send(part)
 	}
+	replica := s.replica()
 	position, err := s.node.PersonKeys().Export(req.GetAfter(), send)
 	if err != nil {
 		return err
 	}
-	return stream.Send(&api.ExportedPersons{Position: position})
+	return stream.Send(&api.ExportedPersons{Position: position, Replica: replica})
 }
 
 func (s *persons) Summary(context.Context, *api.PersonsSummaryRequest) (*api.PersonsSummary, error) {
@@ -145,10 +150,7 @@ func (s *persons) Keys(_ context.Context, req *api.PersonKeysRequest) (*api.Pers
 	if len(req.GetKeys()) > keysPerCallMax {
 		return nil, errTooManyKeys
 	}
-	if err := s.node.CheckPersonKeys(); err != nil {
-		return nil, err
-	}
-	answer := &api.PersonKeysResponse{}
+	answer := &api.PersonKeysResponse{Replica: s.replica()}
 	for _, wanted := range req.GetKeys() {
 		key, err := s.key(wanted)
 		if err != nil {

@@ -44,22 +44,23 @@ func testMembers(t *testing.T, w *wire) {
 
 func statusOf(m *api.StatusResponse) node.Status {
 	n := node.Status{
-		Cluster:             m.GetCluster(),
-		BootstrapWaitReason: m.GetWaiting(),
-		ID:                  m.GetId(),
-		Name:                m.GetName(),
-		Version:             m.GetVersion(),
-		Uptime:              time.Duration(m.GetUptimeMs()) * time.Millisecond,
-		Ready:               m.GetReady(),
-		WallTime:            time.UnixMilli(m.GetWallMs()),
-		Members:             membersOf(m.GetMembers()),
-		DiskFreeBytes:       m.GetDiskFreeBytes(),
-		DiskLow:             m.GetDiskLow(),
-		LastAppend:          time.Duration(m.GetLastAppendUs()) * time.Microsecond,
-		ClusterVersion:      uint8(m.GetClusterVersion()),
-		ClusterVersionMax:   uint8(m.GetClusterVersionMax()),
-		AdminAddress:        m.GetAdminAddress(),
-		Standalone:          m.GetStandalone(),
+		Cluster:           m.GetCluster(),
+		WaitReason:        m.GetWaiting(),
+		NoRoomForShard:    m.GetNoRoomForShard(),
+		ID:                m.GetId(),
+		Name:              m.GetName(),
+		Version:           m.GetVersion(),
+		Uptime:            time.Duration(m.GetUptimeMs()) * time.Millisecond,
+		Ready:             m.GetReady(),
+		WallTime:          time.UnixMilli(m.GetWallMs()),
+		Members:           membersOf(m.GetMembers()),
+		DiskFreeBytes:     m.GetDiskFreeBytes(),
+		DiskLow:           m.GetDiskLow(),
+		LastAppend:        time.Duration(m.GetLastAppendUs()) * time.Microsecond,
+		ClusterVersion:    uint8(m.GetClusterVersion()),
+		ClusterVersionMax: uint8(m.GetClusterVersionMax()),
+		AdminAddress:      m.GetAdminAddress(),
+		Standalone:        m.GetStandalone(),
 	}
 	for _, s := range m.GetShards() {
 		n.Shards = append(n.Shards, node.ShardStatus{
@@ -98,7 +99,7 @@ func membersOf(members []*api.Member) (all []node.MemberStatus) {
 		all = append(all, node.MemberStatus{ID: m.Id, Name: m.Name, RaftAddress: m.RaftAddress,
 			ClientAddress: m.ClientAddress, Reachable: m.Reachable,
 			WallOffset: time.Duration(m.WallOffsetMs) * time.Millisecond, Draining: m.Draining, Zone: m.Zone,
-			OnlyVoter: m.OnlyVoter})
+			InLeaderZone: m.InLeaderZone})
 	}
 	return all
 }

@@ -428,7 +428,7 @@ func (p *shop) persons() {
 		}
 		f, err := person.StoreOf(c).ErasePersons(ctx, []holdfast.HoldID{k.Hold})
 		must(p, err)
-		p.w.checked(p.T, &filler{}, f, person.Erasure{Members: []person.MemberErasure{{ID: me.ID, Name: me.Name,
+		p.w.checked(p.T, &filler{}, f, person.Erasure{HasQuorum: true, Members: []person.MemberErasure{{ID: me.ID, Name: me.Name,
 			Address: "n1"}}})
 	}
 	if _, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.ErrErased) {

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/tunnel"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/reachability"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -80,10 +81,7 @@ func TestAClientThatReachesOneMemberReachesAQuorum(t *testing.T) {
 		s.Network.Cut(clientHost, other)
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
-		_, err := conn.AskQuorum(ctx, conn.Of(c), func(ctx context.Context, to *grpc.ClientConn) (*api.RoutesResponse, error) {
-			return conn.AskRoutes(ctx, to, api.Consistency_STALE)
-		})
-		must(t, err)
+		must(t, person.StoreOf(c).CheckQuorum(ctx))
 	})
 }
 

@@ -82,50 +82,48 @@ func (c *Client) exportPersonKeys(ctx context.Context, keys bool, after map[stri
 	}
 	all.positions = map[string]uint64{}
 	erased := map[holdfast.HoldID]bool{}
-	answered := 0
-	err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "most nodes do not answer"}
-	for i, m := range members {
+	var answered []*api.KeyReplica
+	err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "most voters do not answer"}
+	for _, m := range members {
 		all.positions[m.GetId()] = after[m.GetId()]
 		if !m.GetReachable() {
 			continue
 		}
-		position := uint64(0)
+		var last *api.ExportedPersons
 		cc, failed := c.conn().Member(m.GetClientAddress())
 		if failed == nil {
 			request := &api.ExportPersonsRequest{Keys: keys, After: after[m.GetId()]}
-			position, failed = downloadPersonKeys(ctx, cc, request, &all, erased)
+			last, failed = downloadPersonKeys(ctx, cc, request, &all, erased)
 		}
 		if failed != nil {
 			err = failed
 			continue
 		}
-		all.positions[m.GetId()] = position
-		if conn.Counts(members, i) {
-			answered++
-		}
+		all.positions[m.GetId()] = last.GetPosition()
+		answered = append(answered, last.GetReplica())
 	}
-	if answered <= conn.Counting(members)/2 {
+	if !conn.IsQuorum(answered) {
 		return PersonKeys{}, conn.WithOp(op, conn.ToError(err))
 	}
 	return all, nil
 }
 
 // downloadPersonKeys downloads from one node the encryption keys for personal data, and the ids of the holds whose
-// personal data was erased. It adds both to *all.
+// personal data was erased. It adds both to *all, and returns the last message.
 func downloadPersonKeys(
 	ctx context.Context, cc *grpc.ClientConn, request *api.ExportPersonsRequest, all *PersonKeys,
 	erased map[holdfast.HoldID]bool,
-) (position uint64, err error) {
+) (last *api.ExportedPersons, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	silence := time.AfterFunc(silenceMax, cancel)
 	defer silence.Stop()
 	for part, err := range conn.Messages(api.NewPersonsClient(cc).Export(ctx, request)) {
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
 		silence.Reset(silenceMax)
-		position = part.GetPosition()
+		last = part
 		for _, b := range part.GetErased() {
 			var hold holdfast.HoldID
 			copy(hold[:], b)
@@ -142,5 +140,5 @@ func downloadPersonKeys(
 			all.Keys = append(all.Keys, k)
 		}
 	}
-	return position, nil
+	return last, nil
 }

@@ -28,7 +28,7 @@ func (c *Client) TransferLeadership(ctx context.Context, shard holdfast.ShardID,
 
 // AddShard adds a shard to the cluster, waits until it accepts commands, and returns its number. The new shard has the
 // same voting members as the directory (shard 0), and waits for all of them to be up to date. AddShard is not
-// idempotent: a retry after a holdfast.Unknown error may add a second shard.
+// idempotent: a retry after a holdfast.Unknown error may add a second shard. Call CheckRoomForShard first.
 func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 	const op = "add shard"
 	deadline := c.conn().Deadline(ctx)
@@ -44,6 +44,29 @@ func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 		return 0, err
 	}
 	return add.Shard, c.copyRestoreEpoch(ctx, add.Shard)
+}
+
+// CheckRoomForShard returns an error of kind holdfast.Invalid if a member could run out of disk space, open files or memory
+// with one more shard. It skips members that do not answer.
+func (c *Client) CheckRoomForShard(ctx context.Context) error {
+	const op = "add shard"
+	members, err := c.conn().Members(ctx)
+	if err != nil {
+		return conn.WithOp(op, err)
+	}
+	for _, m := range members {
+		if !m.GetReachable() {
+			continue
+		}
+		status, err := c.Status(ctx, m.GetClientAddress())
+		if err != nil {
+			return err
+		}
+		if reason := status.GetNoRoomForShard(); reason != "" {
+			return conn.WithOp(op, conn.Invalid("shards", "%s has no room for another shard, so nothing was changed: %s", m.GetName(), reason))
+		}
+	}
+	return nil
 }
 
 // nextShard returns the command that adds a shard with the directory's voters.

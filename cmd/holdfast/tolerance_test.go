@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/node"
 )
 
 // virtualCluster runs real nodes in virtual time, with an in-memory network and disks. Tests manage it with CLI
@@ -37,7 +38,8 @@ type virtualCluster struct {
 // inVirtualCluster runs test against a simulated three-node cluster that has one event on sale.
 func inVirtualCluster(t *testing.T, test func(*virtualCluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &virtualCluster{t: t, members: testcluster.NewLauncher(testcluster.LauncherConfig{Members: 3})}
+		c := &virtualCluster{t: t, members: testcluster.NewLauncher(testcluster.LauncherConfig{Members: 3,
+			Node: node.Config{ArchiveBytes: 256 << 20}})}
 		must(t, c.members.StartAll())
 		var err error
 		c.client, err = client.New(c.members.Endpoints(),
@@ -151,7 +153,7 @@ func (c *virtualCluster) awaitHealth(tolerance int, all bool) (h clusterstatus.H
 }
 
 func unready(problem string) bool {
-	return strings.HasSuffix(problem, "is not ready") || strings.HasSuffix(problem, "does not answer")
+	return strings.Contains(problem, "is not ready") || strings.HasSuffix(problem, "does not answer")
 }
 
 // checkTolerance checks that sales survive as many node failures as "cluster health" reports, and stop after one

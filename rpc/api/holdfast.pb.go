@@ -937,10 +937,10 @@ type Member struct {
 	RaftAddress   string                 `protobuf:"bytes,3,opt,name=raft_address,json=raftAddress,proto3" json:"raft_address,omitempty"`
 	ClientAddress string                 `protobuf:"bytes,4,opt,name=client_address,json=clientAddress,proto3" json:"client_address,omitempty"`
 	Reachable     bool                   `protobuf:"varint,5,opt,name=reachable,proto3" json:"reachable,omitempty"`
-	WallOffsetMs  int64                  `protobuf:"varint,6,opt,name=wall_offset_ms,json=wallOffsetMs,proto3" json:"wall_offset_ms,omitempty"` // its wall clock minus that of the answering member
-	Draining      bool                   `protobuf:"varint,7,opt,name=draining,proto3" json:"draining,omitempty"`                               // it should not lead
-	Zone          string                 `protobuf:"bytes,8,opt,name=zone,proto3" json:"zone,omitempty"`                                        // what fails together, such as a data centre; empty: not given
-	OnlyVoter     bool                   `protobuf:"varint,9,opt,name=only_voter,json=onlyVoter,proto3" json:"only_voter,omitempty"`            // no other member votes in the directory
+	WallOffsetMs  int64                  `protobuf:"varint,6,opt,name=wall_offset_ms,json=wallOffsetMs,proto3" json:"wall_offset_ms,omitempty"`  // its wall clock minus that of the answering member
+	Draining      bool                   `protobuf:"varint,7,opt,name=draining,proto3" json:"draining,omitempty"`                                // it should not lead
+	Zone          string                 `protobuf:"bytes,8,opt,name=zone,proto3" json:"zone,omitempty"`                                         // what fails together, such as a data centre; empty: not given
+	InLeaderZone  bool                   `protobuf:"varint,10,opt,name=in_leader_zone,json=inLeaderZone,proto3" json:"in_leader_zone,omitempty"` // its zone is one of those that should have the leaders
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1031,9 +1031,9 @@ func (x *Member) GetZone() string {
 	return ""
 }
 
-func (x *Member) GetOnlyVoter() bool {
+func (x *Member) GetInLeaderZone() bool {
 	if x != nil {
-		return x.OnlyVoter
+		return x.InLeaderZone
 	}
 	return false
 }
@@ -1163,9 +1163,10 @@ type StatusResponse struct {
 	Members           []*Member              `protobuf:"bytes,9,rep,name=members,proto3" json:"members,omitempty"`
 	DiskFreeBytes     uint64                 `protobuf:"varint,10,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
 	DiskLow           bool                   `protobuf:"varint,11,opt,name=disk_low,json=diskLow,proto3" json:"disk_low,omitempty"`
-	Waiting           string                 `protobuf:"bytes,12,opt,name=waiting,proto3" json:"waiting,omitempty"`                                                 // what the member waits for, while it has no cluster
+	Waiting           string                 `protobuf:"bytes,12,opt,name=waiting,proto3" json:"waiting,omitempty"`                                                 // what the member waits for, while it is not ready
 	LastAppendUs      int64                  `protobuf:"varint,13,opt,name=last_append_us,json=lastAppendUs,proto3" json:"last_append_us,omitempty"`                // duration of the last write to a log, or of the current one so far
 	ZoneData          string                 `protobuf:"bytes,14,opt,name=zone_data,json=zoneData,proto3" json:"zone_data,omitempty"`                               // release of the time zone data, such as 2026f
+	NoRoomForShard    string                 `protobuf:"bytes,15,opt,name=no_room_for_shard,json=noRoomForShard,proto3" json:"no_room_for_shard,omitempty"`         // why the member should not get one more shard; empty: it can
 	ClusterVersion    uint32                 `protobuf:"varint,70,opt,name=cluster_version,json=clusterVersion,proto3" json:"cluster_version,omitempty"`            // see docs/operating/upgrades.md; 0 means 2
 	ClusterVersionMax uint32                 `protobuf:"varint,71,opt,name=cluster_version_max,json=clusterVersionMax,proto3" json:"cluster_version_max,omitempty"` // the newest that this member knows; 0 means 2
 	AdminAddress      string                 `protobuf:"bytes,72,opt,name=admin_address,json=adminAddress,proto3" json:"admin_address,omitempty"`                   // of the port for monitoring; empty: none
@@ -1299,6 +1300,13 @@ func (x *StatusResponse) GetLastAppendUs() int64 {
 func (x *StatusResponse) GetZoneData() string {
 	if x != nil {
 		return x.ZoneData
+	}
+	return ""
+}
+
+func (x *StatusResponse) GetNoRoomForShard() string {
+	if x != nil {
+		return x.NoRoomForShard
 	}
 	return ""
 }
@@ -2469,7 +2477,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12-\n" +
 	"\amembers\x18\x03 \x03(\v2\x13.holdfast.v1.MemberR\amembers\x12*\n" +
-	"\x06shards\x18\x04 \x03(\v2\x12.holdfast.v1.RouteR\x06shards\"\x89\x02\n" +
+	"\x06shards\x18\x04 \x03(\v2\x12.holdfast.v1.RouteR\x06shards\"\x96\x02\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -2478,16 +2486,17 @@ const file_holdfast_proto_rawDesc = "" +
 	"\treachable\x18\x05 \x01(\bR\treachable\x12$\n" +
 	"\x0ewall_offset_ms\x18\x06 \x01(\x03R\fwallOffsetMs\x12\x1a\n" +
 	"\bdraining\x18\a \x01(\bR\bdraining\x12\x12\n" +
-	"\x04zone\x18\b \x01(\tR\x04zone\x12\x1d\n" +
-	"\n" +
-	"only_voter\x18\t \x01(\bR\tonlyVoter\"\x8b\x01\n" +
+	"\x04zone\x18\b \x01(\tR\x04zone\x12$\n" +
+	"\x0ein_leader_zone\x18\n" +
+	" \x01(\bR\finLeaderZoneJ\x04\b\t\x10\n" +
+	"\"\x8b\x01\n" +
 	"\x05Route\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12%\n" +
 	"\x0eleader_address\x18\x03 \x01(\tR\rleaderAddress\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x19\n" +
 	"\bclock_us\x18\x05 \x01(\x04R\aclockUs\"\x0f\n" +
-	"\rStatusRequest\"\x8c\x05\n" +
+	"\rStatusRequest\"\xb7\x05\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -2503,7 +2512,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"\bdisk_low\x18\v \x01(\bR\adiskLow\x12\x18\n" +
 	"\awaiting\x18\f \x01(\tR\awaiting\x12$\n" +
 	"\x0elast_append_us\x18\r \x01(\x03R\flastAppendUs\x12\x1b\n" +
-	"\tzone_data\x18\x0e \x01(\tR\bzoneData\x12'\n" +
+	"\tzone_data\x18\x0e \x01(\tR\bzoneData\x12)\n" +
+	"\x11no_room_for_shard\x18\x0f \x01(\tR\x0enoRoomForShard\x12'\n" +
 	"\x0fcluster_version\x18F \x01(\rR\x0eclusterVersion\x12.\n" +
 	"\x13cluster_version_max\x18G \x01(\rR\x11clusterVersionMax\x12#\n" +
 	"\radmin_address\x18H \x01(\tR\fadminAddress\x12\x1e\n" +

@@ -23,6 +23,59 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// KeyReplica says who has answered. Answers are a quorum if most of the same voters are among their members.
+type KeyReplica struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Member        string                 `protobuf:"bytes,1,opt,name=member,proto3" json:"member,omitempty"` // id
+	Voters        []string               `protobuf:"bytes,2,rep,name=voters,proto3" json:"voters,omitempty"` // the directory's voters as this member knows them, sorted; before a read, after a write
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyReplica) Reset() {
+	*x = KeyReplica{}
+	mi := &file_persons_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyReplica) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyReplica) ProtoMessage() {}
+
+func (x *KeyReplica) ProtoReflect() protoreflect.Message {
+	mi := &file_persons_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyReplica.ProtoReflect.Descriptor instead.
+func (*KeyReplica) Descriptor() ([]byte, []int) {
+	return file_persons_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *KeyReplica) GetMember() string {
+	if x != nil {
+		return x.Member
+	}
+	return ""
+}
+
+func (x *KeyReplica) GetVoters() []string {
+	if x != nil {
+		return x.Voters
+	}
+	return nil
+}
+
 type PutPersonKeyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Hold          []byte                 `protobuf:"bytes,1,opt,name=hold,proto3" json:"hold,omitempty"`
@@ -35,7 +88,7 @@ type PutPersonKeyRequest struct {
 
 func (x *PutPersonKeyRequest) Reset() {
 	*x = PutPersonKeyRequest{}
-	mi := &file_persons_proto_msgTypes[0]
+	mi := &file_persons_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -47,7 +100,7 @@ func (x *PutPersonKeyRequest) String() string {
 func (*PutPersonKeyRequest) ProtoMessage() {}
 
 func (x *PutPersonKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[0]
+	mi := &file_persons_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -60,7 +113,7 @@ func (x *PutPersonKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutPersonKeyRequest.ProtoReflect.Descriptor instead.
 func (*PutPersonKeyRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{0}
+	return file_persons_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *PutPersonKeyRequest) GetHold() []byte {
@@ -100,7 +153,7 @@ type PutPersonKeysRequest struct {
 
 func (x *PutPersonKeysRequest) Reset() {
 	*x = PutPersonKeysRequest{}
-	mi := &file_persons_proto_msgTypes[1]
+	mi := &file_persons_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -112,7 +165,7 @@ func (x *PutPersonKeysRequest) String() string {
 func (*PutPersonKeysRequest) ProtoMessage() {}
 
 func (x *PutPersonKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[1]
+	mi := &file_persons_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -125,7 +178,7 @@ func (x *PutPersonKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutPersonKeysRequest.ProtoReflect.Descriptor instead.
 func (*PutPersonKeysRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{1}
+	return file_persons_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PutPersonKeysRequest) GetKeys() []*PutPersonKeyRequest {
@@ -145,7 +198,7 @@ type GetPersonKeyRequest struct {
 
 func (x *GetPersonKeyRequest) Reset() {
 	*x = GetPersonKeyRequest{}
-	mi := &file_persons_proto_msgTypes[2]
+	mi := &file_persons_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -157,7 +210,7 @@ func (x *GetPersonKeyRequest) String() string {
 func (*GetPersonKeyRequest) ProtoMessage() {}
 
 func (x *GetPersonKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[2]
+	mi := &file_persons_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -170,7 +223,7 @@ func (x *GetPersonKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPersonKeyRequest.ProtoReflect.Descriptor instead.
 func (*GetPersonKeyRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{2}
+	return file_persons_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetPersonKeyRequest) GetHold() []byte {
@@ -200,7 +253,7 @@ type PersonKeyResponse struct {
 
 func (x *PersonKeyResponse) Reset() {
 	*x = PersonKeyResponse{}
-	mi := &file_persons_proto_msgTypes[3]
+	mi := &file_persons_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -212,7 +265,7 @@ func (x *PersonKeyResponse) String() string {
 func (*PersonKeyResponse) ProtoMessage() {}
 
 func (x *PersonKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[3]
+	mi := &file_persons_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -225,7 +278,7 @@ func (x *PersonKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonKeyResponse.ProtoReflect.Descriptor instead.
 func (*PersonKeyResponse) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{3}
+	return file_persons_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PersonKeyResponse) GetErased() bool {
@@ -265,7 +318,7 @@ type PersonKeysRequest struct {
 
 func (x *PersonKeysRequest) Reset() {
 	*x = PersonKeysRequest{}
-	mi := &file_persons_proto_msgTypes[4]
+	mi := &file_persons_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -277,7 +330,7 @@ func (x *PersonKeysRequest) String() string {
 func (*PersonKeysRequest) ProtoMessage() {}
 
 func (x *PersonKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[4]
+	mi := &file_persons_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -290,7 +343,7 @@ func (x *PersonKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonKeysRequest.ProtoReflect.Descriptor instead.
 func (*PersonKeysRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{4}
+	return file_persons_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PersonKeysRequest) GetKeys() []*GetPersonKeyRequest {
@@ -302,14 +355,15 @@ func (x *PersonKeysRequest) GetKeys() []*GetPersonKeyRequest {
 
 type PersonKeysResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Keys          []*PersonKeyResponse   `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
+	Keys          []*PersonKeyResponse   `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"` // in the order of the request
+	Replica       *KeyReplica            `protobuf:"bytes,2,opt,name=replica,proto3" json:"replica,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PersonKeysResponse) Reset() {
 	*x = PersonKeysResponse{}
-	mi := &file_persons_proto_msgTypes[5]
+	mi := &file_persons_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -321,7 +375,7 @@ func (x *PersonKeysResponse) String() string {
 func (*PersonKeysResponse) ProtoMessage() {}
 
 func (x *PersonKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[5]
+	mi := &file_persons_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -334,12 +388,19 @@ func (x *PersonKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonKeysResponse.ProtoReflect.Descriptor instead.
 func (*PersonKeysResponse) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{5}
+	return file_persons_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PersonKeysResponse) GetKeys() []*PersonKeyResponse {
 	if x != nil {
 		return x.Keys
+	}
+	return nil
+}
+
+func (x *PersonKeysResponse) GetReplica() *KeyReplica {
+	if x != nil {
+		return x.Replica
 	}
 	return nil
 }
@@ -353,7 +414,7 @@ type ErasePersonsRequest struct {
 
 func (x *ErasePersonsRequest) Reset() {
 	*x = ErasePersonsRequest{}
-	mi := &file_persons_proto_msgTypes[6]
+	mi := &file_persons_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -365,7 +426,7 @@ func (x *ErasePersonsRequest) String() string {
 func (*ErasePersonsRequest) ProtoMessage() {}
 
 func (x *ErasePersonsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[6]
+	mi := &file_persons_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -378,7 +439,7 @@ func (x *ErasePersonsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasePersonsRequest.ProtoReflect.Descriptor instead.
 func (*ErasePersonsRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{6}
+	return file_persons_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ErasePersonsRequest) GetHolds() [][]byte {
@@ -390,13 +451,14 @@ func (x *ErasePersonsRequest) GetHolds() [][]byte {
 
 type ErasePersonsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Replica       *KeyReplica            `protobuf:"bytes,1,opt,name=replica,proto3" json:"replica,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ErasePersonsResponse) Reset() {
 	*x = ErasePersonsResponse{}
-	mi := &file_persons_proto_msgTypes[7]
+	mi := &file_persons_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +470,7 @@ func (x *ErasePersonsResponse) String() string {
 func (*ErasePersonsResponse) ProtoMessage() {}
 
 func (x *ErasePersonsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[7]
+	mi := &file_persons_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +483,14 @@ func (x *ErasePersonsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasePersonsResponse.ProtoReflect.Descriptor instead.
 func (*ErasePersonsResponse) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{7}
+	return file_persons_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ErasePersonsResponse) GetReplica() *KeyReplica {
+	if x != nil {
+		return x.Replica
+	}
+	return nil
 }
 
 type PersonHoldsRequest struct {
@@ -434,7 +503,7 @@ type PersonHoldsRequest struct {
 
 func (x *PersonHoldsRequest) Reset() {
 	*x = PersonHoldsRequest{}
-	mi := &file_persons_proto_msgTypes[8]
+	mi := &file_persons_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -446,7 +515,7 @@ func (x *PersonHoldsRequest) String() string {
 func (*PersonHoldsRequest) ProtoMessage() {}
 
 func (x *PersonHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[8]
+	mi := &file_persons_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -459,7 +528,7 @@ func (x *PersonHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonHoldsRequest.ProtoReflect.Descriptor instead.
 func (*PersonHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{8}
+	return file_persons_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PersonHoldsRequest) GetEvent() uint32 {
@@ -480,13 +549,14 @@ type PersonHoldsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Holds         [][]byte               `protobuf:"bytes,1,rep,name=holds,proto3" json:"holds,omitempty"`
 	Next          uint32                 `protobuf:"varint,2,opt,name=next,proto3" json:"next,omitempty"` // 0: this was the last page
+	Replica       *KeyReplica            `protobuf:"bytes,3,opt,name=replica,proto3" json:"replica,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PersonHoldsResponse) Reset() {
 	*x = PersonHoldsResponse{}
-	mi := &file_persons_proto_msgTypes[9]
+	mi := &file_persons_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -498,7 +568,7 @@ func (x *PersonHoldsResponse) String() string {
 func (*PersonHoldsResponse) ProtoMessage() {}
 
 func (x *PersonHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[9]
+	mi := &file_persons_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -511,7 +581,7 @@ func (x *PersonHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonHoldsResponse.ProtoReflect.Descriptor instead.
 func (*PersonHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{9}
+	return file_persons_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PersonHoldsResponse) GetHolds() [][]byte {
@@ -528,6 +598,13 @@ func (x *PersonHoldsResponse) GetNext() uint32 {
 	return 0
 }
 
+func (x *PersonHoldsResponse) GetReplica() *KeyReplica {
+	if x != nil {
+		return x.Replica
+	}
+	return nil
+}
+
 type ExportPersonsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Keys          bool                   `protobuf:"varint,1,opt,name=keys,proto3" json:"keys,omitempty"`
@@ -538,7 +615,7 @@ type ExportPersonsRequest struct {
 
 func (x *ExportPersonsRequest) Reset() {
 	*x = ExportPersonsRequest{}
-	mi := &file_persons_proto_msgTypes[10]
+	mi := &file_persons_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -550,7 +627,7 @@ func (x *ExportPersonsRequest) String() string {
 func (*ExportPersonsRequest) ProtoMessage() {}
 
 func (x *ExportPersonsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[10]
+	mi := &file_persons_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -563,7 +640,7 @@ func (x *ExportPersonsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPersonsRequest.ProtoReflect.Descriptor instead.
 func (*ExportPersonsRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{10}
+	return file_persons_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ExportPersonsRequest) GetKeys() bool {
@@ -584,14 +661,15 @@ type ExportedPersons struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Erased        [][]byte               `protobuf:"bytes,1,rep,name=erased,proto3" json:"erased,omitempty"` // holds
 	Keys          []*PutPersonKeyRequest `protobuf:"bytes,2,rep,name=keys,proto3" json:"keys,omitempty"`
-	Position      uint64                 `protobuf:"varint,3,opt,name=position,proto3" json:"position,omitempty"`
+	Position      uint64                 `protobuf:"varint,3,opt,name=position,proto3" json:"position,omitempty"` // only in the last message
+	Replica       *KeyReplica            `protobuf:"bytes,4,opt,name=replica,proto3" json:"replica,omitempty"`    // the same
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExportedPersons) Reset() {
 	*x = ExportedPersons{}
-	mi := &file_persons_proto_msgTypes[11]
+	mi := &file_persons_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -603,7 +681,7 @@ func (x *ExportedPersons) String() string {
 func (*ExportedPersons) ProtoMessage() {}
 
 func (x *ExportedPersons) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[11]
+	mi := &file_persons_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -616,7 +694,7 @@ func (x *ExportedPersons) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportedPersons.ProtoReflect.Descriptor instead.
 func (*ExportedPersons) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{11}
+	return file_persons_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ExportedPersons) GetErased() [][]byte {
@@ -640,6 +718,13 @@ func (x *ExportedPersons) GetPosition() uint64 {
 	return 0
 }
 
+func (x *ExportedPersons) GetReplica() *KeyReplica {
+	if x != nil {
+		return x.Replica
+	}
+	return nil
+}
+
 type PersonsSummaryRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -648,7 +733,7 @@ type PersonsSummaryRequest struct {
 
 func (x *PersonsSummaryRequest) Reset() {
 	*x = PersonsSummaryRequest{}
-	mi := &file_persons_proto_msgTypes[12]
+	mi := &file_persons_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -660,7 +745,7 @@ func (x *PersonsSummaryRequest) String() string {
 func (*PersonsSummaryRequest) ProtoMessage() {}
 
 func (x *PersonsSummaryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[12]
+	mi := &file_persons_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -673,7 +758,7 @@ func (x *PersonsSummaryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonsSummaryRequest.ProtoReflect.Descriptor instead.
 func (*PersonsSummaryRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{12}
+	return file_persons_proto_rawDescGZIP(), []int{13}
 }
 
 type PersonsSummary struct {
@@ -687,7 +772,7 @@ type PersonsSummary struct {
 
 func (x *PersonsSummary) Reset() {
 	*x = PersonsSummary{}
-	mi := &file_persons_proto_msgTypes[13]
+	mi := &file_persons_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -699,7 +784,7 @@ func (x *PersonsSummary) String() string {
 func (*PersonsSummary) ProtoMessage() {}
 
 func (x *PersonsSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[13]
+	mi := &file_persons_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -712,7 +797,7 @@ func (x *PersonsSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonsSummary.ProtoReflect.Descriptor instead.
 func (*PersonsSummary) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{13}
+	return file_persons_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PersonsSummary) GetKeys() uint64 {
@@ -740,7 +825,11 @@ var File_persons_proto protoreflect.FileDescriptor
 
 const file_persons_proto_rawDesc = "" +
 	"\n" +
-	"\rpersons.proto\x12\vholdfast.v1\x1a\x0eholdfast.proto\"m\n" +
+	"\rpersons.proto\x12\vholdfast.v1\x1a\x0eholdfast.proto\"<\n" +
+	"\n" +
+	"KeyReplica\x12\x16\n" +
+	"\x06member\x18\x01 \x01(\tR\x06member\x12\x16\n" +
+	"\x06voters\x18\x02 \x03(\tR\x06voters\"m\n" +
 	"\x13PutPersonKeyRequest\x12\x12\n" +
 	"\x04hold\x18\x01 \x01(\fR\x04hold\x12\x12\n" +
 	"\x04salt\x18\x02 \x01(\fR\x04salt\x12\x18\n" +
@@ -757,25 +846,29 @@ const file_persons_proto_rawDesc = "" +
 	"\x05event\x18\x03 \x01(\rR\x05event\x12.\n" +
 	"\afailure\x18\x04 \x01(\v2\x14.holdfast.v1.FailureR\afailure\"I\n" +
 	"\x11PersonKeysRequest\x124\n" +
-	"\x04keys\x18\x01 \x03(\v2 .holdfast.v1.GetPersonKeyRequestR\x04keys\"H\n" +
+	"\x04keys\x18\x01 \x03(\v2 .holdfast.v1.GetPersonKeyRequestR\x04keys\"{\n" +
 	"\x12PersonKeysResponse\x122\n" +
-	"\x04keys\x18\x01 \x03(\v2\x1e.holdfast.v1.PersonKeyResponseR\x04keys\"+\n" +
+	"\x04keys\x18\x01 \x03(\v2\x1e.holdfast.v1.PersonKeyResponseR\x04keys\x121\n" +
+	"\areplica\x18\x02 \x01(\v2\x17.holdfast.v1.KeyReplicaR\areplica\"+\n" +
 	"\x13ErasePersonsRequest\x12\x14\n" +
-	"\x05holds\x18\x01 \x03(\fR\x05holds\"\x16\n" +
-	"\x14ErasePersonsResponse\">\n" +
+	"\x05holds\x18\x01 \x03(\fR\x05holds\"I\n" +
+	"\x14ErasePersonsResponse\x121\n" +
+	"\areplica\x18\x01 \x01(\v2\x17.holdfast.v1.KeyReplicaR\areplica\">\n" +
 	"\x12PersonHoldsRequest\x12\x14\n" +
 	"\x05event\x18\x01 \x01(\rR\x05event\x12\x12\n" +
-	"\x04from\x18\x02 \x01(\rR\x04from\"?\n" +
+	"\x04from\x18\x02 \x01(\rR\x04from\"r\n" +
 	"\x13PersonHoldsResponse\x12\x14\n" +
 	"\x05holds\x18\x01 \x03(\fR\x05holds\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\rR\x04next\"@\n" +
+	"\x04next\x18\x02 \x01(\rR\x04next\x121\n" +
+	"\areplica\x18\x03 \x01(\v2\x17.holdfast.v1.KeyReplicaR\areplica\"@\n" +
 	"\x14ExportPersonsRequest\x12\x12\n" +
 	"\x04keys\x18\x01 \x01(\bR\x04keys\x12\x14\n" +
-	"\x05after\x18\x02 \x01(\x04R\x05after\"{\n" +
+	"\x05after\x18\x02 \x01(\x04R\x05after\"\xae\x01\n" +
 	"\x0fExportedPersons\x12\x16\n" +
 	"\x06erased\x18\x01 \x03(\fR\x06erased\x124\n" +
 	"\x04keys\x18\x02 \x03(\v2 .holdfast.v1.PutPersonKeyRequestR\x04keys\x12\x1a\n" +
-	"\bposition\x18\x03 \x01(\x04R\bposition\"\x17\n" +
+	"\bposition\x18\x03 \x01(\x04R\bposition\x121\n" +
+	"\areplica\x18\x04 \x01(\v2\x17.holdfast.v1.KeyReplicaR\areplica\"\x17\n" +
 	"\x15PersonsSummaryRequest\"T\n" +
 	"\x0ePersonsSummary\x12\x12\n" +
 	"\x04keys\x18\x01 \x01(\x04R\x04keys\x12\x16\n" +
@@ -801,47 +894,52 @@ func file_persons_proto_rawDescGZIP() []byte {
 	return file_persons_proto_rawDescData
 }
 
-var file_persons_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_persons_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_persons_proto_goTypes = []any{
-	(*PutPersonKeyRequest)(nil),   // 0: holdfast.v1.PutPersonKeyRequest
-	(*PutPersonKeysRequest)(nil),  // 1: holdfast.v1.PutPersonKeysRequest
-	(*GetPersonKeyRequest)(nil),   // 2: holdfast.v1.GetPersonKeyRequest
-	(*PersonKeyResponse)(nil),     // 3: holdfast.v1.PersonKeyResponse
-	(*PersonKeysRequest)(nil),     // 4: holdfast.v1.PersonKeysRequest
-	(*PersonKeysResponse)(nil),    // 5: holdfast.v1.PersonKeysResponse
-	(*ErasePersonsRequest)(nil),   // 6: holdfast.v1.ErasePersonsRequest
-	(*ErasePersonsResponse)(nil),  // 7: holdfast.v1.ErasePersonsResponse
-	(*PersonHoldsRequest)(nil),    // 8: holdfast.v1.PersonHoldsRequest
-	(*PersonHoldsResponse)(nil),   // 9: holdfast.v1.PersonHoldsResponse
-	(*ExportPersonsRequest)(nil),  // 10: holdfast.v1.ExportPersonsRequest
-	(*ExportedPersons)(nil),       // 11: holdfast.v1.ExportedPersons
-	(*PersonsSummaryRequest)(nil), // 12: holdfast.v1.PersonsSummaryRequest
-	(*PersonsSummary)(nil),        // 13: holdfast.v1.PersonsSummary
-	(*Failure)(nil),               // 14: holdfast.v1.Failure
+	(*KeyReplica)(nil),            // 0: holdfast.v1.KeyReplica
+	(*PutPersonKeyRequest)(nil),   // 1: holdfast.v1.PutPersonKeyRequest
+	(*PutPersonKeysRequest)(nil),  // 2: holdfast.v1.PutPersonKeysRequest
+	(*GetPersonKeyRequest)(nil),   // 3: holdfast.v1.GetPersonKeyRequest
+	(*PersonKeyResponse)(nil),     // 4: holdfast.v1.PersonKeyResponse
+	(*PersonKeysRequest)(nil),     // 5: holdfast.v1.PersonKeysRequest
+	(*PersonKeysResponse)(nil),    // 6: holdfast.v1.PersonKeysResponse
+	(*ErasePersonsRequest)(nil),   // 7: holdfast.v1.ErasePersonsRequest
+	(*ErasePersonsResponse)(nil),  // 8: holdfast.v1.ErasePersonsResponse
+	(*PersonHoldsRequest)(nil),    // 9: holdfast.v1.PersonHoldsRequest
+	(*PersonHoldsResponse)(nil),   // 10: holdfast.v1.PersonHoldsResponse
+	(*ExportPersonsRequest)(nil),  // 11: holdfast.v1.ExportPersonsRequest
+	(*ExportedPersons)(nil),       // 12: holdfast.v1.ExportedPersons
+	(*PersonsSummaryRequest)(nil), // 13: holdfast.v1.PersonsSummaryRequest
+	(*PersonsSummary)(nil),        // 14: holdfast.v1.PersonsSummary
+	(*Failure)(nil),               // 15: holdfast.v1.Failure
 }
 var file_persons_proto_depIdxs = []int32{
-	0,  // 0: holdfast.v1.PutPersonKeysRequest.keys:type_name -> holdfast.v1.PutPersonKeyRequest
-	14, // 1: holdfast.v1.PersonKeyResponse.failure:type_name -> holdfast.v1.Failure
-	2,  // 2: holdfast.v1.PersonKeysRequest.keys:type_name -> holdfast.v1.GetPersonKeyRequest
-	3,  // 3: holdfast.v1.PersonKeysResponse.keys:type_name -> holdfast.v1.PersonKeyResponse
-	0,  // 4: holdfast.v1.ExportedPersons.keys:type_name -> holdfast.v1.PutPersonKeyRequest
-	1,  // 5: holdfast.v1.Persons.Put:input_type -> holdfast.v1.PutPersonKeysRequest
-	4,  // 6: holdfast.v1.Persons.Keys:input_type -> holdfast.v1.PersonKeysRequest
-	6,  // 7: holdfast.v1.Persons.Erase:input_type -> holdfast.v1.ErasePersonsRequest
-	8,  // 8: holdfast.v1.Persons.Holds:input_type -> holdfast.v1.PersonHoldsRequest
-	10, // 9: holdfast.v1.Persons.Export:input_type -> holdfast.v1.ExportPersonsRequest
-	12, // 10: holdfast.v1.Persons.Summary:input_type -> holdfast.v1.PersonsSummaryRequest
-	5,  // 11: holdfast.v1.Persons.Put:output_type -> holdfast.v1.PersonKeysResponse
-	5,  // 12: holdfast.v1.Persons.Keys:output_type -> holdfast.v1.PersonKeysResponse
-	7,  // 13: holdfast.v1.Persons.Erase:output_type -> holdfast.v1.ErasePersonsResponse
-	9,  // 14: holdfast.v1.Persons.Holds:output_type -> holdfast.v1.PersonHoldsResponse
-	11, // 15: holdfast.v1.Persons.Export:output_type -> holdfast.v1.ExportedPersons
-	13, // 16: holdfast.v1.Persons.Summary:output_type -> holdfast.v1.PersonsSummary
-	11, // [11:17] is the sub-list for method output_type
-	5,  // [5:11] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	1,  // 0: holdfast.v1.PutPersonKeysRequest.keys:type_name -> holdfast.v1.PutPersonKeyRequest
+	15, // 1: holdfast.v1.PersonKeyResponse.failure:type_name -> holdfast.v1.Failure
+	3,  // 2: holdfast.v1.PersonKeysRequest.keys:type_name -> holdfast.v1.GetPersonKeyRequest
+	4,  // 3: holdfast.v1.PersonKeysResponse.keys:type_name -> holdfast.v1.PersonKeyResponse
+	0,  // 4: holdfast.v1.PersonKeysResponse.replica:type_name -> holdfast.v1.KeyReplica
+	0,  // 5: holdfast.v1.ErasePersonsResponse.replica:type_name -> holdfast.v1.KeyReplica
+	0,  // 6: holdfast.v1.PersonHoldsResponse.replica:type_name -> holdfast.v1.KeyReplica
+	1,  // 7: holdfast.v1.ExportedPersons.keys:type_name -> holdfast.v1.PutPersonKeyRequest
+	0,  // 8: holdfast.v1.ExportedPersons.replica:type_name -> holdfast.v1.KeyReplica
+	2,  // 9: holdfast.v1.Persons.Put:input_type -> holdfast.v1.PutPersonKeysRequest
+	5,  // 10: holdfast.v1.Persons.Keys:input_type -> holdfast.v1.PersonKeysRequest
+	7,  // 11: holdfast.v1.Persons.Erase:input_type -> holdfast.v1.ErasePersonsRequest
+	9,  // 12: holdfast.v1.Persons.Holds:input_type -> holdfast.v1.PersonHoldsRequest
+	11, // 13: holdfast.v1.Persons.Export:input_type -> holdfast.v1.ExportPersonsRequest
+	13, // 14: holdfast.v1.Persons.Summary:input_type -> holdfast.v1.PersonsSummaryRequest
+	6,  // 15: holdfast.v1.Persons.Put:output_type -> holdfast.v1.PersonKeysResponse
+	6,  // 16: holdfast.v1.Persons.Keys:output_type -> holdfast.v1.PersonKeysResponse
+	8,  // 17: holdfast.v1.Persons.Erase:output_type -> holdfast.v1.ErasePersonsResponse
+	10, // 18: holdfast.v1.Persons.Holds:output_type -> holdfast.v1.PersonHoldsResponse
+	12, // 19: holdfast.v1.Persons.Export:output_type -> holdfast.v1.ExportedPersons
+	14, // 20: holdfast.v1.Persons.Summary:output_type -> holdfast.v1.PersonsSummary
+	15, // [15:21] is the sub-list for method output_type
+	9,  // [9:15] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_persons_proto_init() }
@@ -856,7 +954,7 @@ func file_persons_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_persons_proto_rawDesc), len(file_persons_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

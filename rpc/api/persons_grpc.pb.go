@@ -34,7 +34,7 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // Persons stores the keys that encrypt personal data, on each member and outside the log. Each member answers for
-// itself, so clients ask a majority, or all.
+// itself, so clients ask all, and wait for a majority of the directory's voters: see KeyReplica.
 type PersonsClient interface {
 	// Put stores keys. Each is on this member's disk when the answer arrives, unless its erased or failure is set.
 	Put(ctx context.Context, in *PutPersonKeysRequest, opts ...grpc.CallOption) (*PersonKeysResponse, error)
@@ -132,7 +132,7 @@ func (c *personsClient) Summary(ctx context.Context, in *PersonsSummaryRequest, 
 // for forward compatibility.
 //
 // Persons stores the keys that encrypt personal data, on each member and outside the log. Each member answers for
-// itself, so clients ask a majority, or all.
+// itself, so clients ask all, and wait for a majority of the directory's voters: see KeyReplica.
 type PersonsServer interface {
 	// Put stores keys. Each is on this member's disk when the answer arrives, unless its erased or failure is set.
 	Put(context.Context, *PutPersonKeysRequest) (*PersonKeysResponse, error)

@@ -24,6 +24,8 @@ const appendDurationMax = 600 * time.Millisecond
 type Health struct {
 	Healthy bool `json:"healthy"`
 	Serving bool `json:"serving"` // every shard has a leader
+	// NoKeyQuorum is true if checkouts fail, because most of the directory's voters do not answer clients.
+	NoKeyQuorum bool `json:"no_key_quorum,omitempty"`
 	// Standalone is true if the cluster has one voter by the operator's choice. Then that is not a problem. A second
 	// node may wait as a learner for the third.
 	Standalone bool `json:"standalone,omitempty"`
@@ -58,7 +60,9 @@ func NewHealth(s Status) Health {
 			problem("%s does not answer%s", name, m.tlsProblem())
 			continue
 		}
-		if !m.Ready {
+		if m.Waits != "" {
+			problem("%s is not ready: it waits %s", name, m.Waits)
+		} else if !m.Ready {
 			problem("%s is not ready", name)
 		}
 		if m.DiskLow {
@@ -107,7 +111,13 @@ func NewHealth(s Status) Health {
 		}
 		leadsWithFullDisk := func(m nodeOutput) bool { return m.DiskLow && m.Name == shard.Leader }
 		out.DiskFull = out.DiskFull || slices.ContainsFunc(s.Nodes, leadsWithFullDisk)
-		one.FailureTolerance = max(one.HealthyVoters-(shard.Voters/2+1), 0)
+		usable := one.HealthyVoters
+		if shard.Shard == holdfast.Directory && shard.Leader != "" { // each checkout writes to its voters directly
+			answering := s.answering(shard.voterIDs)
+			out.NoKeyQuorum = answering <= len(shard.voterIDs)/2
+			usable = min(usable, answering)
+		}
+		one.FailureTolerance = max(usable-(shard.Voters/2+1), 0)
 		if one.FailureTolerance == 0 && shard.Leader != "" {
 			atLimit++
 		}
@@ -120,6 +130,9 @@ func NewHealth(s Status) Health {
 			out.FailureTolerance = one.FailureTolerance
 		}
 		out.Shards = append(out.Shards, one)
+	}
+	if out.NoKeyQuorum {
+		problem(noKeyQuorum)
 	}
 	out.Standalone = len(s.Nodes) <= 2 &&
 		slices.ContainsFunc(s.Nodes, func(m nodeOutput) bool {
@@ -140,6 +153,18 @@ func NewHealth(s Status) Health {
 	}
 	out.Healthy = out.Serving && len(out.Problems) == 0
 	return out
+}
+
+const noKeyQuorum = "checkouts fail, because most voters do not answer at their client addresses"
+
+// answering counts the nodes with these ids that have answered.
+func (s Status) answering(ids []string) (count int) {
+	for _, m := range s.Nodes {
+		if m.Reachable && slices.Contains(ids, m.ID) {
+			count++
+		}
+	}
+	return count
 }
 
 // zonesWithQuorum returns the zones whose loss would leave a shard without a quorum of healthy voters.
@@ -203,6 +228,8 @@ func (o Health) ToError() error {
 			Op:      "cluster health",
 			Message: "a shard has no leader: its events cannot be sold",
 		}
+	case o.NoKeyQuorum:
+		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster health", Message: noKeyQuorum}
 	case o.Suspended:
 		return &console.CheckFailed{Message: holdfast.SuspendedAdvice}
 	case o.DiskFull:

@@ -21,6 +21,7 @@ type Member struct {
 	CaughtUp      bool   `json:"caught_up"` // true if it has caught up in every shard
 	Draining      bool   `json:"draining,omitempty"`
 	Zone          string `json:"zone,omitempty"`
+	InLeaderZone  bool   `json:"in_leader_zone,omitempty"` // its zone is one of --leader-zones
 }
 
 // MemberList lists all members, including dead ones that are still in a shard's configuration.
@@ -46,6 +47,7 @@ func MembersOf(s Status) MemberList {
 				Reachable:     m.Reachable,
 				Draining:      m.Draining,
 				Zone:          m.Zone,
+				InLeaderZone:  m.InLeaderZone,
 			})
 		}
 	}
@@ -122,7 +124,11 @@ func (l MemberList) Table(w io.Writer) {
 			part = "voter"
 			caughtUp = console.YesNo(m.CaughtUp)
 		}
-		console.Row(w, m.Name, m.ID, m.ClientAddress, m.Zone, console.YesNo(m.Reachable), part, caughtUp)
+		zone := m.Zone
+		if m.InLeaderZone {
+			zone += " (leader zone)"
+		}
+		console.Row(w, m.Name, m.ID, m.ClientAddress, zone, console.YesNo(m.Reachable), part, caughtUp)
 	}
 }
 

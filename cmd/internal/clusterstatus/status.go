@@ -136,6 +136,7 @@ type nodeOutput struct {
 	ClientAddress string `json:"client_address"`
 	Reachable     bool   `json:"reachable"`
 	Ready         bool   `json:"ready"`
+	Waits         string `json:"waits,omitempty"` // what a node that is not ready waits for
 	Version       string `json:"version,omitempty"`
 	ZoneData      string `json:"zone_data,omitempty"` // release of the time zone data
 	UptimeMs      int64  `json:"uptime_ms,omitempty"`
@@ -144,6 +145,7 @@ type nodeOutput struct {
 	Standalone    bool   `json:"standalone,omitempty"` // started to form a cluster by itself
 	Draining      bool   `json:"draining,omitempty"`
 	Zone          string `json:"zone,omitempty"`
+	InLeaderZone  bool   `json:"in_leader_zone,omitempty"`
 	// LastAppendUs is the duration of the node's last log write, or the time spent so far on an unfinished one.
 	LastAppendUs int64  `json:"last_append_us,omitempty"`
 	WallOffsetMs int64  `json:"wall_offset_ms"` // offset from the median clock of all nodes that answered
@@ -192,6 +194,7 @@ func New(members []memberStatus) Status {
 			out.Cluster = s.GetCluster()
 			one.Reachable = true
 			one.Ready = s.GetReady()
+			one.Waits = s.GetWaiting()
 			one.Version = s.GetVersion()
 			one.ZoneData = s.GetZoneData()
 			one.UptimeMs = s.GetUptimeMs()
@@ -212,6 +215,7 @@ func New(members []memberStatus) Status {
 			for _, known := range other.Status.GetMembers() {
 				if known.GetId() == m.id && m.id != "" {
 					one.Zone = cmp.Or(one.Zone, known.GetZone())
+					one.InLeaderZone = one.InLeaderZone || known.GetInLeaderZone()
 				}
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"text/tabwriter"
@@ -95,6 +96,31 @@ func TestStatusOfClusterWithProblems(t *testing.T) {
 	goldenAnswer(t, "health-unwell", health)
 	if failed := new(console.CheckFailed); !errors.As(health.ToError(), &failed) {
 		t.Errorf("the error is %v", health.ToError())
+	}
+}
+
+// Raft is well, so holds succeed. But a checkout reaches the voters at their client addresses.
+func TestVotersThatClientsCannotReachCountAsFailed(t *testing.T) {
+	members := threeMembers()
+	members[0] = memberStatus{address: members[0].address, err: errNoAddress}
+	health := NewHealth(New(mergeMembers(members)))
+	if health.FailureTolerance != 0 || health.NoKeyQuorum {
+		t.Errorf("without one node: %+v; want no tolerance, but a quorum", health)
+	}
+	members[2] = memberStatus{address: members[2].address, err: errNoAddress}
+	health = NewHealth(New(mergeMembers(members)))
+	if err := health.ToError(); !errors.Is(err, holdfast.Unavailable) || !slices.Contains(health.Problems, noKeyQuorum) {
+		t.Errorf("without two: %v, %q; want %q", err, health.Problems, noKeyQuorum)
+	}
+}
+
+func TestHealthSaysWhatANodeWaitsFor(t *testing.T) {
+	members := threeMembers()
+	members[0].Status.Ready = false
+	members[0].Status.Waiting = "for a leader"
+	want := []string{"n1 is not ready: it waits for a leader"}
+	if got := NewHealth(New(mergeMembers(members))).Problems; !slices.Equal(got, want) {
+		t.Errorf("the problems are %q, want %q", got, want)
 	}
 }
 

@@ -146,11 +146,14 @@ func (a *app) clusterShards() *cobra.Command {
 		Use:   "add",
 		Short: "Add a shard to the cluster, even during a sale",
 		Long: `Add a shard to the cluster, even during a sale. Each shard sells its events independently of the others, with a leader of its
-own. New events are created on the shard with the fewest events; event migrate migrates an existing one. A shard cannot be
-removed. All nodes must run the same version.`,
+own. New events are created on the shard with the fewest seats on sale; event migrate migrates an existing one. A shard cannot be
+removed. All nodes must run the same version, and have the disk space, open files and memory for one more.`,
 		Example: `  holdfast cluster shards add -o json`,
 		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
+			if err := admin.Of(c).CheckRoomForShard(cmd.Context()); err != nil {
+				return err
+			}
 			shard, err := admin.Of(c).AddShard(cmd.Context())
 			if err != nil {
 				return err

@@ -27,6 +27,7 @@ import (
 // nodeFlags exposes node.Config and the client address as flags.
 type nodeFlags struct {
 	node.Config
+	archiveMiB   uint32
 	listenClient string
 	bind         string
 	monitoring   monitoring
@@ -74,6 +75,8 @@ Without --identity all addresses must be on loopback, because without mTLS there
 		"number of nodes that form a new cluster; 0: join an existing one")
 	c.Flags().StringVar(&f.Zone, "zone", "",
 		"the node's failure domain, such as an availability zone; leaders are spread over zones")
+	c.Flags().StringSliceVar(&f.LeaderZones, "leader-zones", nil,
+		"zones near the frontends; nodes in other zones lead only while none there can; the same on all nodes")
 	c.Flags().BoolVar(&f.AutoReplace, "auto-replace", false,
 		"a node that returns with an empty disk is promoted to voter once it has caught up")
 	c.Flags().StringVar((*string)(&f.LogStore), "log-store", "",
@@ -84,6 +87,7 @@ Without --identity all addresses must be on loopback, because without mTLS there
 		"orders per second for which each shard admits buyers at most; 0: as the frontends' payment limits allow")
 	c.Flags().DurationVar(&f.OffloadAfter, "offload-after", node.OffloadAfterDefault,
 		"how long after its end an event moves from memory to disk; negative: only with event offload")
+	c.Flags().Uint32Var(&f.archiveMiB, "archive-mib", 0, "disk space for each shard's archive of applied entries; 0: 4096")
 	c.Flags().IntVar(&f.SnapshotEntries, "snapshot-entries", 0, "")
 	_ = c.Flags().MarkHidden("snapshot-entries") // hidden because only benchmarks and tests use it
 	f.monitoring.addFlags(c)
@@ -129,8 +133,8 @@ func (f *nodeFlags) listenForClients(self *identity.Identity) (net.Listener, err
 
 // resourceNeed estimates the file descriptors and memory that the node needs, excluding event data: see
 // docs/operating/deployment.md. Each shard needs files, a log cache, a command queue, and connections to and from each peer.
-func (f *nodeFlags) resourceNeed() resources.Need {
-	shards := min(max(f.Shards, 1), holdfast.ShardsMax) + 1
+func (f *nodeFlags) resourceNeed(shards int) resources.Need {
+	shards = min(max(shards, 1), holdfast.ShardsMax) + 1
 	return resources.Need{Files: 128 + shards*(64+10*len(f.Peers)), MemoryBytes: int64(64+32*shards) << 20,
 		ConnsDefault: rpc.ConnsMaxDefault, ConnBytes: 256 << 10}
 }
@@ -164,12 +168,29 @@ func (f *nodeFlags) openMonitored(
 	return nil
 }
 
+// archiveMiBMin is four of the archive's files.
+const archiveMiBMin = 256
+
 // runNode runs a node until ctx ends. It stops the server before the node, so that no request reaches a closed node.
 func (a *app) runNode(ctx context.Context, f *nodeFlags, self *identity.Identity) (err error) {
-	conns, err := f.monitoring.limits.Fit(f.resourceNeed(), f.Logger)
+	conns, err := f.monitoring.limits.Fit(f.resourceNeed(f.Shards), f.Logger)
 	if err != nil {
 		return err
 	}
+	f.CheckShards = func(shards int) error {
+		need := f.resourceNeed(shards)
+		need.Conns = conns
+		_, err := f.monitoring.limits.Fit(need, f.Logger)
+		if tooLow, ok := errors.AsType[*holdfast.Error](err); ok {
+			return errors.New(tooLow.Message) // without the words about starting
+		}
+		return err
+	}
+	if f.archiveMiB != 0 && f.archiveMiB < archiveMiBMin {
+		return &holdfast.Error{Kind: holdfast.Invalid, Op: "start", Field: "archive-mib",
+			Message: fmt.Sprintf("%d is less than %d", f.archiveMiB, archiveMiBMin)}
+	}
+	f.ArchiveBytes = int64(f.archiveMiB) << 20
 	listener, err := f.listenForClients(self)
 	if err != nil {
 		return err
@@ -223,12 +244,18 @@ func (a *app) runNode(ctx context.Context, f *nodeFlags, self *identity.Identity
 	}
 }
 
-// logWhenReady logs one line as soon as the node can serve requests.
+// logWhenReady logs one line as soon as the node can serve requests. Until then it says now and then what the node waits for.
 func logWhenReady(ctx context.Context, n *node.Node, f *nodeFlags) {
-	for ; ctx.Err() == nil; timing.Sleep(ctx, 50*time.Millisecond) {
-		if n.Ready() {
+	const patience, repeatAfter = 5 * time.Second, 30 * time.Second
+	for explainAt := time.Now().Add(patience); ctx.Err() == nil; timing.Sleep(ctx, 50*time.Millisecond) {
+		reason := n.WaitReason()
+		if reason == "" {
 			f.Logger.Info("ready", "node", f.Name, "address", f.ClientAddress, "version", f.Version)
 			return
+		}
+		if time.Now().After(explainAt) {
+			f.Logger.Warn("not ready", "node", f.Name, "waits", reason)
+			explainAt = time.Now().Add(repeatAfter)
 		}
 	}
 }

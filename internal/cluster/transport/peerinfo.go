@@ -29,8 +29,11 @@ type PeerInfo struct {
 	LeftCluster     bool     `json:"left,omitempty"`     // an operator has removed the node
 	// RestoreEpoch increases each time the cluster is restored or recovered; 0 means never, as far as this node knows.
 	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
-	// PersonKeysMissing is true until the node has copied the encryption keys of personal data from its peers.
-	PersonKeysMissing bool `json:"keys_missing,omitempty"`
+	// InLeaderZone is true if the node's zone should have the leaders. Each node says so of itself, so that all agree on it.
+	InLeaderZone bool `json:"in_leader_zone,omitempty"`
+
+	Voters          []string `json:"voters,omitempty"`            // of the directory, as the node knows them; sorted ids
+	KeysSyncedUnder []string `json:"keys_synced_under,omitempty"` // see personkeys.Store.SyncedUnder
 
 	ClusterVersion    uint8 `json:"cluster_version,omitempty"`     // version in use; see package upgrade
 	ClusterVersionMax uint8 `json:"cluster_version_max,omitempty"` // newest version that the node's build supports

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 )
 
 // This file has the dashboard's only way to the cluster.
@@ -35,11 +36,11 @@ func (c pageCaller) Do(ctx context.Context, row *organizer.Row, in, out any) err
 	for {
 		err := c.operations.Do(ctx, row, in, out)
 		if !errors.Is(err, operation.ErrRate) {
-			c.req.admitted = c.req.admitted || !row.Unlimited
+			c.req.admitted.CompareAndSwap(false, !row.Unlimited)
 			return err
 		}
 		refused, ok := errors.AsType[*holdfast.Error](err)
-		if !ok || !c.req.admitted || time.Until(deadline) < refused.RetryAfter {
+		if !ok || !c.req.admitted.Load() || time.Until(deadline) < refused.RetryAfter {
 			return err
 		}
 		select {
@@ -57,6 +58,21 @@ const listLimit = 200
 func call[In, Out any](req *request, op organizer.Operation[In, Out], in In) error {
 	_, err := op.Call(req.Context(), req.caller(), in)
 	return err
+}
+
+// readAhead begins an operation that only reads, and that the page will execute later: see readscope.Ahead.
+func readAhead[In, Out any](req *request, op organizer.Operation[In, Out], in In) {
+	ctx := req.Context()
+	caller := req.d.As(req.users, req.User.Organization)
+	readscope.Ahead(ctx, func() { _, _ = op.Call(ctx, caller, in) })
+}
+
+// into returns a function for parallel.Do that executes an operation, and stores its response in out.
+func into[In, Out any](out *Out, req *request, op organizer.Operation[In, Out], in In) func() error {
+	return func() (err error) {
+		*out, err = op.Call(req.Context(), req.caller(), in)
+		return err
+	}
 }
 
 // eventRef names the request's event for an operation.

@@ -8,6 +8,7 @@
 package dashboard
 
 import (
+	"context"
 	"errors"
 	"html/template"
 	"log/slog"
@@ -34,14 +35,16 @@ const Path = "/dashboard"
 // Config holds what a Dashboard needs from its frontend. PublicURL, Locale, Mailbox and Setup may be zero.
 type Config struct {
 	// As returns a caller that acts as a person with these roles: see operation.Service.As.
-	As        func(roles []holdfast.User, organization string) organizer.Caller
-	Staff     *staff.Service
-	Brands    *brand.Cache   // the looks of organizations, as every visitor sees them
-	Locale    *locale.Locale // of the shop
-	PublicURL string
-	Secure    bool // true if browsers reach the site over HTTPS
-	Log       *slog.Logger
-	Budget    *budget.Budget // the one that the operations use; nil means no limits
+	As func(roles []holdfast.User, organization string) organizer.Caller
+	// ReadEventAhead is operation.Service.ReadEventAhead.
+	ReadEventAhead func(ctx context.Context, name string)
+	Staff          *staff.Service
+	Brands         *brand.Cache   // the looks of organizations, as every visitor sees them
+	Locale         *locale.Locale // of the shop
+	PublicURL      string
+	Secure         bool // true if browsers reach the site over HTTPS
+	Log            *slog.Logger
+	Budget         *budget.Budget // the one that the operations use; nil means no limits
 
 	TestMode     bool          // marks every page: payments move no money
 	AllowExample bool          // lets owners publish the example event, which is paid in the sandbox

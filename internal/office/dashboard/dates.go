@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 )
 
 // loadDates reads all dates of the event's show into req.Dates, ordered by their start.
@@ -58,16 +59,21 @@ func (d *Dashboard) datesPage(req *request) error {
 		func(k report.Kind) bool { return k.Name == "guests" || !req.hasRole(organizer.ReportReaders[k.Name]) })
 	if req.hasRole(figureReaders) {
 		page.Total = &holdfast.Money{Currency: req.Event.Spec.Currency}
-		for _, date := range req.Dates {
-			revenue := holdfast.Money{Currency: date.Event.Spec.Currency}
-			if date.Event.Orders > 0 {
-				sales, err := pagedata.Sales.Call(req.Context(), req.caller(), date.eventRef())
-				if err != nil {
-					return err
-				}
-				revenue.AmountMinor = sales.Total.RevenueMinor
+		page.Revenue = make([]holdfast.Money, len(req.Dates))
+		err := parallel.Each(len(req.Dates), func(i int) error {
+			date := req.Dates[i]
+			page.Revenue[i].Currency = date.Event.Spec.Currency
+			if date.Event.Orders == 0 {
+				return nil
 			}
-			page.Revenue = append(page.Revenue, revenue)
+			sales, err := pagedata.Sales.Call(req.Context(), req.caller(), date.eventRef())
+			page.Revenue[i].AmountMinor = sales.Total.RevenueMinor
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		for _, revenue := range page.Revenue {
 			if page.Total != nil &&
 				revenue.Currency == page.Total.Currency {
 				page.Total.AmountMinor += revenue.AmountMinor

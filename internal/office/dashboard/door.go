@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 )
 
 // This file has the page that shows who is in, and serves the scanner, which is an application in the folder scanner.
@@ -23,28 +24,16 @@ func (d *Dashboard) doorPage(req *request) (err error) {
 		organizer.Attendance
 		Surplus, Latest organizer.ScanList
 	}
-	ctx := req.Context()
-	caller := req.caller()
-	event := req.Event.Name
-	if page.Attendance, err = organizer.GetAttendance.Call(ctx, caller, organizer.EventRef{Event: event}); err != nil {
-		return err
+	err = parallel.Do(
+		into(&page.Attendance, req, organizer.GetAttendance, req.eventRef()),
+		into(&page.Latest, req, organizer.ListScans, organizer.ScansRequest{EventRef: req.eventRef(), Limit: 12}),
+	)
+	if err == nil && page.Conflicts > 0 {
+		page.Surplus, err = organizer.ListScans.Call(req.Context(), req.caller(),
+			organizer.ScansRequest{EventRef: req.eventRef(), Conflicts: true, Limit: 100})
 	}
-	page.Latest, err = organizer.ListScans.Call(ctx, caller, organizer.ScansRequest{
-		EventRef: organizer.EventRef{Event: event},
-		Limit:    12,
-	})
 	if err != nil {
 		return err
-	}
-	if page.Conflicts > 0 {
-		page.Surplus, err = organizer.ListScans.Call(ctx, caller, organizer.ScansRequest{
-			EventRef:  organizer.EventRef{Event: event},
-			Conflicts: true,
-			Limit:     100,
-		})
-		if err != nil {
-			return err
-		}
 	}
 	return req.render("door", page)
 }

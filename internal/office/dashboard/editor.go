@@ -101,6 +101,14 @@ func (d *Dashboard) editStep(req *request) error {
 	if at < 0 {
 		return apierror.NotFound("page of the editor")
 	}
+	switch steps[at] {
+	case eventform.Details:
+		readAhead(req, organizer.ListVenues, organizer.None{})
+	case eventform.Prices:
+		readAhead(req, organizer.ListPaymentAccounts, organizer.None{})
+	case eventform.Seats:
+		readAhead(req, pagedata.Seats, req.eventRef())
+	}
 	stored, err := pagedata.File.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err

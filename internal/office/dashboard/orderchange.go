@@ -60,6 +60,8 @@ func (req *request) DatesToCome() []*request {
 
 // changeOrder shows and handles the form, and its review. If it is refused, the form says why, and keeps what was chosen.
 func (d *Dashboard) changeOrder(req *request) error {
+	readAhead(req, pagedata.Seats, organizer.EventRef{Event: cmp.Or(req.FormValue("date"), req.Event.Name)})
+	readAhead(req, pagedata.Dates, req.eventRef())
 	o, err := req.purchase()
 	if err == nil {
 		err = req.loadDates()

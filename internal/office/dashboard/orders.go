@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
@@ -72,22 +73,33 @@ func (req *request) orderOf(id holdfast.OrderID) (pagedata.LinkedOrder, error) {
 }
 
 func (d *Dashboard) orderPage(req *request) error {
-	o, err := req.purchase()
-	if err != nil {
-		return err
+	id, err := holdfast.ParseOrderID(req.PathValue("order"))
+	if err != nil { // a short code
+		o, err := req.purchase()
+		if err != nil {
+			return err
+		}
+		id = o.ID
 	}
 	page := struct {
 		purchaseView
 		CanEdit, CanResolveRefund bool
 		History                   []organizer.HistoryEntry
 		Notes                     notesView
-	}{purchaseView: o, CanEdit: req.hasRole(orderEditors), CanResolveRefund: req.hasRole(refundManagers)}
-	history, err := organizer.GetOrderHistory.Call(req.Context(), req.caller(),
-		organizer.OrderRef{Event: req.Event.Name, Order: o.ID.String()})
+	}{CanEdit: req.hasRole(orderEditors), CanResolveRefund: req.hasRole(refundManagers)}
+	var history organizer.History
+	err = parallel.Do(
+		func() (err error) {
+			page.purchaseView, err = req.purchase()
+			return err
+		},
+		into(&history, req, organizer.GetOrderHistory, organizer.OrderRef{Event: req.Event.Name, Order: id.String()}),
+		func() (err error) {
+			page.Notes, err = req.notesOn(id)
+			return err
+		},
+	)
 	if err != nil {
-		return err
-	}
-	if page.Notes, err = req.notesOn(o.ID); err != nil {
 		return err
 	}
 	page.History = history.Items

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
@@ -47,11 +48,20 @@ func (d *Dashboard) peoplePage(req *request) (err error) {
 			page.refuse("", req.explain(err).Message)
 		}
 	}
-	users, err := req.ownUsers()
-	if err != nil {
-		return err
-	}
-	made, err := req.madeByOwners()
+	var users []holdfast.User
+	var made map[string][]string
+	var invited organizer.InvitationList
+	err = parallel.Do(
+		func() (err error) {
+			users, err = req.ownUsers()
+			return err
+		},
+		func() (err error) {
+			made, err = req.madeByOwners()
+			return err
+		},
+		into(&invited, req, organizer.ListInvitations, organizer.None{}),
+	)
 	if err != nil {
 		return err
 	}
@@ -59,10 +69,6 @@ func (d *Dashboard) peoplePage(req *request) (err error) {
 		if staff.ParseReadOnlyLink(u.Email).Event == 0 {
 			page.People = append(page.People, colleague{u, roleOptions(u.Role), made[u.Email]})
 		}
-	}
-	invited, err := organizer.ListInvitations.Call(req.Context(), req.caller(), organizer.None{})
-	if err != nil {
-		return err
 	}
 	page.Invitations = invited.Items
 	return req.renderStatus(page.status(), "people", &page)

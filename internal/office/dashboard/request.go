@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
@@ -16,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
@@ -35,7 +37,7 @@ type request struct {
 	w        http.ResponseWriter
 	session  string          // session token, from the cookie
 	users    []holdfast.User // one record for each organization that the person works for
-	admitted bool            // an operation of this request has passed the rate limit
+	admitted atomic.Bool     // an operation of this request has passed the rate limit
 }
 
 // notice is a flash message that shows a form's result on the next page.
@@ -61,6 +63,11 @@ func (d *Dashboard) handler(route route) http.HandlerFunc {
 		w.Header().Set("Cache-Control", "no-store")
 		w.Header().Set("Content-Security-Policy",
 			"default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'")
+		if r.Method == http.MethodGet && !strings.HasSuffix(route.pattern, "/stream") {
+			ctx, end := readscope.Begin(r.Context())
+			defer end()
+			r = r.WithContext(ctx)
+		}
 		req := &request{Request: r, d: d, w: w}
 		if err := req.serve(route); err != nil {
 			req.fail(err)
@@ -93,6 +100,9 @@ func (req *request) serve(route route) error {
 // authorize looks up the signed-in user and the event named in the URL, and checks that the user has an allowed role.
 func (req *request) authorize(allowed roles) (err error) {
 	req.session = req.cookie(SessionCookie)
+	if name := req.PathValue("event"); name != "" && req.d.Staff.IsSigned(req.session) {
+		req.d.ReadEventAhead(req.Context(), name)
+	}
 	if req.users, err = req.d.Staff.Roles(req.Context(), req.session); err != nil {
 		return err
 	}

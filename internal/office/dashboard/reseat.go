@@ -69,6 +69,7 @@ func (d *Dashboard) reseatPage(req *request) error { return req.renderReseat(nil
 
 // renderReseat shows the form. If it was refused, the page says why, and keeps what was chosen.
 func (req *request) renderReseat(refused error) error {
+	readAhead(req, pagedata.Seats, req.eventRef())
 	o, err := req.order()
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 )
 
 const (
@@ -92,6 +93,9 @@ func (d *Dashboard) weekPage(req *request) error {
 	var dates []listedDate
 	hasPast := false
 	needsAttention := false
+	if req.hasRole(owners) {
+		readAhead(req, organizer.ListPaymentAccounts, organizer.None{}) // for UnconfirmedAccounts
+	}
 	for _, user := range req.users {
 		w, coming, err := req.readWeek(user)
 		if err != nil {
@@ -117,48 +121,59 @@ func (d *Dashboard) weekPage(req *request) error {
 // get to their pages while one shard has none.
 func (req *request) readWeek(user holdfast.User) (w week, dates []listedDate, err error) {
 	w.User = user
-	if dates, err = req.listWeekDates(user); err != nil {
-		return w, nil, err
-	}
 	var past []listedDate
-	if len(dates) <= 1 {
-		if past, _, err = req.listDates(user, req.pastEvents(1)); err != nil {
-			return w, nil, err
+	readDates := func() (err error) {
+		if dates, err = req.listWeekDates(user); err == nil && len(dates) <= 1 {
+			past, _, err = req.listDates(user, req.pastEvents(1))
 		}
+		return err
+	}
+	readAttention := func() (err error) {
+		if slices.Contains(organizer.ListAttention.Row.Roles, user.Role) {
+			if w.Attention, err = req.readAttention(user); err != nil {
+				w.AttentionProblem = sentence(req.explain(err))
+			}
+		}
+		return nil
+	}
+	if err := parallel.Do(readDates, readAttention); err != nil {
+		return w, nil, err
 	}
 	w.HasPast = len(past) > 0
 	w.HasEvents = w.HasPast || len(dates) > 0
+	w.ReadsSales = w.HasEvents && slices.Contains(organizer.GetDailySales.Row.Roles, user.Role)
 
 	caller := req.callerFor(user.Organization)
 	now := req.d.Staff.Now()
-	if w.HasEvents && slices.Contains(organizer.ListAttention.Row.Roles, user.Role) {
-		if w.Attention, err = req.readAttention(user); err != nil {
-			w.AttentionProblem = sentence(req.explain(err))
-		}
-	}
 	for _, date := range dates {
 		date.NeedsAttention = slices.ContainsFunc(w.Attention, func(e eventProblems) bool { return e.Base == date.Page.Base() })
 		switch {
 		case date.isOfEarlierNight(now):
 		case date.isTonight(now):
-			card := tonight{listedDate: date}
-			if attendance, err := organizer.GetAttendance.Call(req.Context(), caller, date.Page.eventRef()); err == nil {
-				card.Attendance = &attendance
-			}
-			w.Tonight = append(w.Tonight, card)
+			w.Tonight = append(w.Tonight, tonight{listedDate: date})
 		default:
 			w.Coming = append(w.Coming, date)
 		}
 	}
-
-	w.ReadsSales = w.HasEvents && slices.Contains(organizer.GetDailySales.Row.Roles, user.Role)
-	if w.ReadsSales {
-		zone := slices.Concat(dates, past)[0].TimeZone
-		if w.Sales, err = req.readWeekSales(caller, timezone.In(now.UnixMilli(), zone), dates); err != nil {
-			w.SalesProblem = sentence(req.explain(err))
+	readAttendance := func() error {
+		for i, card := range w.Tonight { // one at a time, because each uses the organization's budget of searches
+			if attendance, err := organizer.GetAttendance.Call(req.Context(), caller, card.Page.eventRef()); err == nil {
+				w.Tonight[i].Attendance = &attendance
+			}
 		}
+		return nil
 	}
-	return w, dates, nil
+	readSales := func() (err error) {
+		if w.ReadsSales {
+			zone := slices.Concat(dates, past)[0].TimeZone
+			if w.Sales, err = req.readWeekSales(caller, timezone.In(now.UnixMilli(), zone), dates); err != nil {
+				w.SalesProblem = sentence(req.explain(err))
+			}
+		}
+		return nil
+	}
+	err = parallel.Do(readAttendance, readSales)
+	return w, dates, err
 }
 
 // listWeekDates returns the first dates that have not ended. Those of an earlier night are not shown, so they do not count
@@ -221,9 +236,10 @@ func (req *request) readWeekSales(caller organizer.Caller, now time.Time, listed
 	}
 	for _, kind := range kinds {
 		s := addUpWeek(kind, sales.Days, today)
-		for i, show := range s.Shows {
-			s.Shows[i].Title = req.titleOfShow(caller, show.Show, listed)
-		}
+		_ = parallel.Each(len(s.Shows), func(i int) error {
+			s.Shows[i].Title = req.titleOfShow(caller, s.Shows[i].Show, listed)
+			return nil
+		})
 		all = append(all, s)
 	}
 	return all, nil

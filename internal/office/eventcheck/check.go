@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/pdf"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -40,6 +41,7 @@ type Result struct {
 func Run(
 	ctx context.Context, c *client.Client, e *view.Event, endpoints []string, sender mail.Sender, now time.Time,
 ) []Result {
+	readscope.Ahead(ctx, func() { checkPrinting(ctx, c, &e.Spec) })
 	results := []Result{
 		{Check: "description", Problem: checkDescription(&e.Spec)},
 		checkPrices(e),

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -27,6 +28,8 @@ func init() {
 		return c.eventForRole(*c.Event), nil
 	})
 	handle(organizer.CheckEvent, func(c *Call, _ *organizer.EventRef) (out organizer.Checks, _ error) {
+		readscope.Ahead(c, func() { c.rehearsalWarning() })
+		readscope.Ahead(c, func() { _, _ = c.accountDoubt(&c.Event.Spec) })
 		for _, result := range eventcheck.Run(c, c.Client, c.Event, c.Members, nil, c.now()) {
 			out.Checks = append(out.Checks, organizer.Check(result))
 		}

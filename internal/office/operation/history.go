@@ -9,6 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -23,13 +25,21 @@ type purchaseEntry struct {
 	order *ordersummary.Summary
 }
 
+func (c *Call) historyOf(event holdfast.EventRef, order holdfast.OrderID) ([]holdfast.HistoryEntry, error) {
+	return conn.Ask(c, c.Client, event, query.OrderHistory, query.OrderRequest{Order: order})
+}
+
 // purchaseHistory merges the histories of a purchase's orders, oldest first. What several of them record appears once.
 func (c *Call) purchaseHistory(p *ordersummary.Purchase) (all []purchaseEntry, _ error) {
-	for i, o := range p.Orders {
-		entries, err := conn.Ask(c, c.Client, o.Event, query.OrderHistory, query.OrderRequest{Order: o.ID})
-		if err != nil {
-			return nil, err
-		}
+	histories := make([][]holdfast.HistoryEntry, len(p.Orders))
+	err := parallel.Each(len(p.Orders), func(i int) (err error) {
+		histories[i], err = c.historyOf(p.Orders[i].Event, p.Orders[i].ID)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	for i, entries := range histories {
 		for _, x := range entries {
 			if !isToldElsewhere(&x, i == 0) {
 				all = append(all, purchaseEntry{x, &p.Summaries[i]})
@@ -70,6 +80,9 @@ func withEachBanLiftedOnce(all []purchaseEntry) (kept []purchaseEntry) {
 }
 
 func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, err error) {
+	if id, err := holdfast.ParseOrderID(in.Order); err == nil {
+		readscope.Ahead(c, func() { _, _ = c.historyOf(c.Event.EventRef, id) })
+	}
 	p, err := c.openPurchase(c.finder(), in.Order)
 	if err != nil {
 		return out, err

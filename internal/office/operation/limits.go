@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/process/budget"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
@@ -207,6 +208,14 @@ func (a *caller) readEvent(ctx context.Context, row *organizer.Row, name string)
 		a.largeEvents.remove(ref)
 	}
 	return e, err
+}
+
+// ReadEventAhead begins the read with which every operation on an event starts: see readscope.Ahead. Only an operation can show its
+// answer. It leaves out an event that needs a turn.
+func (s *Service) ReadEventAhead(ctx context.Context, name string) {
+	if ref := ParseEventRef(name); !s.largeEvents.has(ref) {
+		readscope.Ahead(ctx, func() { _, _ = s.DataClient.Event(ctx, ref) })
+	}
 }
 
 // eventSet is safe for concurrent use, and its zero value is empty.

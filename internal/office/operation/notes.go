@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
 // This file has staff's notes on a purchase.
@@ -33,6 +34,9 @@ func (c *Call) orderForNotes(name string) (*holdfast.Order, error) {
 }
 
 func listNotes(c *Call, in *organizer.OrderRef) (out organizer.NoteList, _ error) {
+	if id, err := holdfast.ParseOrderID(in.Order); err == nil {
+		person.ReadNotesAhead(c, c.DataClient, c.Event.EventRef, id)
+	}
 	o, err := c.orderForNotes(in.Order)
 	if err != nil {
 		return out, err

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
@@ -57,19 +58,21 @@ func readEvents(c *Call, in *holdfast.EventFilter) (out pagedata.EventPage, err 
 		return out, err
 	}
 	out.Next = page.Next
-	for _, summary := range page.Events {
-		listed := pagedata.ListedEvent{EventSummary: summary}
-		if summary.OffloadedAt.IsZero() {
-			e, err := c.DataClient.Event(c, summary.EventRef, client.AllowStale())
-			if err == nil {
-				listed.Event = &e
-			} else if !errors.Is(err, holdfast.NotFound) {
-				return out, err
-			}
+	out.Events = make([]pagedata.ListedEvent, len(page.Events))
+	return out, parallel.Each(len(page.Events), func(i int) error {
+		listed := &out.Events[i]
+		listed.EventSummary = page.Events[i]
+		if !listed.OffloadedAt.IsZero() {
+			return nil
 		}
-		out.Events = append(out.Events, listed)
-	}
-	return out, nil
+		e, err := c.DataClient.Event(c, listed.EventRef, client.AllowStale())
+		if err == nil {
+			listed.Event = &e
+		} else if !errors.Is(err, holdfast.NotFound) {
+			return err
+		}
+		return nil
+	})
 }
 
 func readBasket(c *Call, in *pagedata.BasketRequest) (none holdfast.Hold, _ error) {

@@ -10,6 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
@@ -40,6 +42,7 @@ func (c *Call) openPurchase(finder ordersearch.Finder, name string) (p pagedata.
 	if err != nil {
 		return p, err
 	}
+	finder.ReadBuyerAhead(c, id)
 	p.Events = map[holdfast.EventID]*view.Event{}
 	if p.Purchase, err = c.readPurchase(finder, id, p.Events); err != nil {
 		return p, err
@@ -50,13 +53,17 @@ func (c *Call) openPurchase(finder ordersearch.Finder, name string) (p pagedata.
 		return p, nil
 	}
 	store := person.StoreOf(finder.Client)
+	holders := make([]map[holdfast.TransferID]person.Person, len(p.Orders))
+	err = parallel.Each(len(p.Orders), func(i int) (err error) {
+		holders[i], err = finder.Vault.LookupHolders(c, store, p.Orders[i].Event, &p.Orders[i])
+		return err
+	})
+	if err != nil {
+		return p, err
+	}
 	p.Named.Holders = map[holdfast.TransferID]person.Person{}
-	for i := range p.Orders {
-		holders, err := finder.Vault.LookupHolders(c, store, p.Orders[i].Event, &p.Orders[i])
-		if err != nil {
-			return p, err
-		}
-		maps.Copy(p.Named.Holders, holders)
+	for _, ofOrder := range holders {
+		maps.Copy(p.Named.Holders, ofOrder)
 	}
 	p.Named.Person, _, err = finder.Vault.Lookup(c, store, c.Event.EventRef, id.Hold())
 	return p, err
@@ -71,6 +78,11 @@ func (c *Call) readPurchase(
 		return p, err
 	}
 	events[c.Event.ID] = c.Event
+	for _, o := range p.Orders {
+		if events[o.Event.ID] == nil {
+			readscope.Ahead(c, func() { _, _ = c.DataClient.Event(c, o.Event) })
+		}
+	}
 	for _, o := range p.Orders {
 		if events[o.Event.ID] == nil {
 			date, err := c.DataClient.Event(c, o.Event)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -17,6 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -132,26 +133,18 @@ func (c *Call) traitsOf(p person.Person) holdfast.Traits {
 // personsOf returns the personal data of orders and ballot entries of the call's show, one element for each id. That is zero for
 // the zero id, for data that is erased, and without the master keys.
 func (c *Call) personsOf(ids []holdfast.HoldID) ([]person.Person, error) {
-	const readers = 16
 	persons := make([]person.Person, len(ids))
-	errs := make([]error, readers)
-	var wg sync.WaitGroup
-	for reader := range readers {
-		wg.Go(func() {
-			for i := reader; i < len(ids) && errs[reader] == nil && c.Vault != nil; i += readers {
-				if ids[i].IsZero() {
-					continue
-				}
-				date := c.Event.EventRef // any date can answer for an entry
-				if !ids[i].IsBallotEntry() {
-					date = holdfast.EventRef{ID: ids[i].Event(), Shard: c.Event.Shard}
-				}
-				persons[i], _, errs[reader] = c.Vault.Lookup(c, person.StoreOf(c.DataClient), date, ids[i])
-			}
-		})
-	}
-	wg.Wait()
-	return persons, cmp.Or(errs...)
+	return persons, parallel.Each(len(ids), func(i int) (err error) {
+		if ids[i].IsZero() || c.Vault == nil {
+			return nil
+		}
+		date := c.Event.EventRef // any date can answer for an entry
+		if !ids[i].IsBallotEntry() {
+			date = holdfast.EventRef{ID: ids[i].Event(), Shard: c.Event.Shard}
+		}
+		persons[i], _, err = c.Vault.Lookup(c, person.StoreOf(c.DataClient), date, ids[i])
+		return err
+	})
 }
 
 // groupID returns the id of one of a member's groups, or "" if the trait is not known.
@@ -178,6 +171,11 @@ func getGroup(c *Call, in *organizer.GroupRef) (out organizer.GroupDetails, _ er
 	if err != nil {
 		return out, err
 	}
+	var ids []holdfast.HoldID
+	for _, m := range review.Members {
+		ids = append(ids, m.ID)
+	}
+	readscope.Ahead(c, func() { _, _ = c.personsOf(ids) })
 	groups, err := c.describeGroups(review.Groups)
 	if err != nil {
 		return out, err
@@ -189,10 +187,6 @@ func getGroup(c *Call, in *organizer.GroupRef) (out organizer.GroupDetails, _ er
 		CancelTickets: g.CancelTickets,
 		Refund:        holdfast.Money{AmountMinor: g.RefundMinor, Currency: review.Currency},
 		Members:       []organizer.GroupMember{},
-	}
-	var ids []holdfast.HoldID
-	for _, m := range review.Members {
-		ids = append(ids, m.ID)
 	}
 	persons, err := c.personsOf(ids)
 	for i, m := range review.Members {

@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -24,15 +25,20 @@ func getStatement(c *Call, in *organizer.StatementRequest) (out organizer.Statem
 	}
 	out = organizer.Statement{Title: cmp.Or(c.Event.Spec.Title, c.Event.Name), Currency: c.Event.Spec.Currency}
 	out.Prices = []view.PriceLine{}
-	for _, date := range dates {
-		if date.Spec.Currency != out.Currency {
-			return out, apierror.Invalid("dates", "the dates use different currencies: request each separately")
+	parts := make([]view.Statement, len(dates))
+	err = parallel.Each(len(dates), func(i int) (err error) {
+		if dates[i].Spec.Currency != out.Currency {
+			return apierror.Invalid("dates", "the dates use different currencies: request each separately")
 		}
-		part, err := conn.Ask(c, c.Client, date.EventRef, query.Statement, query.None{}, conn.MemberTimeout(conn.TimeoutDefault))
-		if err != nil {
-			return out, err
-		}
-		out.Add(&part)
+		parts[i], err = conn.Ask(c, c.Client, dates[i].EventRef, query.Statement, query.None{}, conn.MemberTimeout(conn.TimeoutDefault))
+		return err
+	})
+	if err != nil {
+		return out, err
+	}
+	for i, date := range dates {
+		part := &parts[i]
+		out.Add(part)
 		share := organizer.StatementDate{Event: date.Name, Tickets: part.Tickets, GrossMinor: part.GrossMinor,
 			NetMinor: part.NetMinor}
 		if starts := date.Spec.Details.Starts; starts.IsSet() {

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
@@ -49,13 +50,21 @@ func (f Finder) isFirstPage() bool { return f.After == Place{} }
 // Order reads an order together with its buyer's personal data. If the order belongs to an event other than f.Event, it
 // returns an error of kind holdfast.NotFound.
 func (f Finder) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, err error) {
+	f.ReadBuyerAhead(ctx, id)
 	if o.Order, err = f.Client.GetOrder(ctx, f.Event.EventRef, id); err == nil && f.Vault != nil {
-		o.Person, _, err = f.Vault.Lookup(ctx, person.StoreOf(f.Client), f.Event.EventRef, id.Hold())
+		o.Holders, err = f.Vault.LookupHolders(ctx, person.StoreOf(f.Client), f.Event.EventRef, &o.Order)
 		if err == nil {
-			o.Holders, err = f.Vault.LookupHolders(ctx, person.StoreOf(f.Client), f.Event.EventRef, &o.Order)
+			o.Person, _, err = f.Vault.Lookup(ctx, person.StoreOf(f.Client), f.Event.EventRef, id.Hold())
 		}
 	}
 	return o, err
+}
+
+// ReadBuyerAhead begins the lookup of an order's buyer, if f has a vault: see readscope.Ahead.
+func (f Finder) ReadBuyerAhead(ctx context.Context, id holdfast.OrderID) {
+	if f.Vault != nil {
+		readscope.Ahead(ctx, func() { _, _, _ = f.Vault.Lookup(ctx, person.StoreOf(f.Client), f.Event.EventRef, id.Hold()) })
+	}
 }
 
 func invalid(field, format string, args ...any) error {

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/process/pace"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -57,12 +58,18 @@ func OrdersIn(
 		}
 		for page, err := range conn.Pages(ctx, c, event, read, part) {
 			persons := make([]person.Person, len(page.Orders))
-			if err == nil && vault != nil {
-				persons, err = vault.DecryptPage(ctx, c, page)
-			}
 			var holders map[holdfast.TransferID]person.Person
 			if err == nil && vault != nil {
-				holders, err = vault.DecryptHolders(ctx, c, page)
+				err = parallel.Do(
+					func() (err error) {
+						persons, err = vault.DecryptPage(ctx, c, page)
+						return err
+					},
+					func() (err error) {
+						holders, err = vault.DecryptHolders(ctx, c, page)
+						return err
+					},
+				)
 			}
 			if err != nil {
 				yield(Order{}, err)

@@ -185,6 +185,12 @@ func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, e
 	return roles, err
 }
 
+// IsSigned reports whether a session was made here and has not expired. Only Roles says whether it may still be used.
+func (s *Service) IsSigned(session string) bool {
+	_, ok := s.verify(hashdomain.StaffSession, session)
+	return ok
+}
+
 // openSession returns the state and the roles of a session that has neither expired nor been signed out of.
 func (s *Service) openSession(ctx context.Context, session string) (signedState, []holdfast.User, error) {
 	state, ok := s.verify(hashdomain.StaffSession, session)

@@ -65,6 +65,9 @@ func (w *Worker) CallProvider(
 	return err
 }
 
+// ExpectCall says that CallProvider will probably be called soon: see RateLimiter.Expect.
+func (w *Worker) ExpectCall(class payment.PriorityClass) { w.limiter.Expect(class) }
+
 // awaitPermit waits until the rate limit allows the call. It returns errPostponed for a call that can wait longer.
 func (w *Worker) awaitPermit(ctx context.Context, class payment.PriorityClass, step string) error {
 	// A refund lists the earlier ones first. Postponing its second call would waste the first.

@@ -168,7 +168,7 @@ func TestAFullQueueForPermitsRefusesOnlyItsClass(t *testing.T) {
 		if err := limiter.Wait(t.Context(), payment.PriorityVoid); err != nil {
 			t.Errorf("a call of another class: %v", err)
 		}
-		limiter.distribute(payment.Permits{payment.PriorityCreate: 1}, 0)
+		limiter.distribute(payment.Permits{payment.PriorityCreate: 1}, payment.Permits{}, 0)
 		if err := limiter.Wait(t.Context(), payment.PriorityCreate); err != nil {
 			t.Errorf("after a call has left the queue: %v", err)
 		}

@@ -33,6 +33,7 @@ type RateLimiter struct {
 	waiting            [payment.NumPriorityClasses][]chan struct{} // each channel is closed when its call is permitted
 	prefetched         payment.Permits                             // permits received in advance, for future calls
 	prefetchedUntil    [payment.NumPriorityClasses]time.Time
+	expected           payment.Permits     // calls that will come soon: see Expect
 	running            bool                // true while a goroutine is executing run
 	exceeded           payment.Exceeded    // what the provider has refused; reported with the next request for permits
 	fallback           *payment.RateBudget // local budget, used while the directory is unavailable
@@ -84,7 +85,7 @@ func (limiter *RateLimiter) readsAreScarce() bool {
 func (limiter *RateLimiter) Wait(ctx context.Context, class payment.PriorityClass) error {
 	granted := make(chan struct{})
 	limiter.mu.Lock()
-	if limiter.prefetched[class] > 0 && time.Now().Before(limiter.prefetchedUntil[class]) {
+	if limiter.hasPrefetched(class) {
 		limiter.prefetched[class]--
 		limiter.mu.Unlock()
 		return nil
@@ -99,10 +100,7 @@ func (limiter *RateLimiter) Wait(ctx context.Context, class payment.PriorityClas
 		}
 	}
 	limiter.waiting[class] = append(limiter.waiting[class], granted)
-	if !limiter.running && limiter.ctx.Err() == nil {
-		limiter.running = true
-		limiter.goroutines.Go(limiter.run)
-	}
+	limiter.start()
 	limiter.mu.Unlock()
 	select {
 	case <-granted:
@@ -116,6 +114,30 @@ func (limiter *RateLimiter) Wait(ctx context.Context, class payment.PriorityClas
 		Op:      class.String(),
 		Message: "the provider's rate limit allowed no call in time; nothing was sent",
 		Err:     ctx.Err(),
+	}
+}
+
+// Expect asks for one permit in the background, so that the next Wait need not wait for the cluster. It asks once, and only
+// while no call waits and no permit is at hand. So calls that never come waste at most one permit of each class at a time.
+func (limiter *RateLimiter) Expect(class payment.PriorityClass) {
+	limiter.mu.Lock()
+	defer limiter.mu.Unlock()
+	if !limiter.hasPrefetched(class) && len(limiter.waiting[class]) == 0 {
+		limiter.expected[class] = 1
+		limiter.start()
+	}
+}
+
+// hasPrefetched needs limiter.mu.
+func (limiter *RateLimiter) hasPrefetched(class payment.PriorityClass) bool {
+	return limiter.prefetched[class] > 0 && time.Now().Before(limiter.prefetchedUntil[class])
+}
+
+// start needs limiter.mu.
+func (limiter *RateLimiter) start() {
+	if !limiter.running && limiter.ctx.Err() == nil {
+		limiter.running = true
+		limiter.goroutines.Go(limiter.run)
 	}
 }
 
@@ -140,7 +162,7 @@ func (limiter *RateLimiter) ReportRateLimited(exceeded payment.Exceeded) {
 // run keeps requesting permits for the waiting callers, and returns when no caller is left waiting.
 func (limiter *RateLimiter) run() {
 	for {
-		waiting, exceeded, ok := limiter.countWaiting()
+		waiting, expected, exceeded, ok := limiter.countWaiting()
 		if !ok {
 			return
 		}
@@ -160,7 +182,7 @@ func (limiter *RateLimiter) run() {
 		if permits[payment.PriorityFetch] < waiting[payment.PriorityFetch] {
 			limiter.readWaitedAtMs.Store(time.Now().UnixMilli())
 		}
-		if unused := limiter.distribute(permits, grant.ValidFor/2); unused != (payment.Permits{}) && err == nil {
+		if unused := limiter.distribute(permits, expected, grant.ValidFor/2); unused != (payment.Permits{}) && err == nil {
 			limiter.returnPermits(unused)
 		}
 		if !timing.Sleep(limiter.ctx, grant.RetryAfter) {
@@ -180,21 +202,26 @@ func (limiter *RateLimiter) prefetchMax() uint32 {
 // fallbackInterval is how long to wait before asking the local fallback budget for permits again.
 const fallbackInterval = 100 * time.Millisecond
 
-// countWaiting returns the number of callers that wait for a permit, per priority class. If there are none, ok is false
-// and the RateLimiter.run goroutine must exit.
-func (limiter *RateLimiter) countWaiting() (want payment.Permits, exceeded payment.Exceeded, ok bool) {
+// countWaiting returns the number of callers that wait for a permit or are expected, per priority class. If there are none,
+// ok is false and the RateLimiter.run goroutine must exit.
+func (limiter *RateLimiter) countWaiting() (want, expected payment.Permits, exceeded payment.Exceeded, ok bool) {
 	limiter.mu.Lock()
 	defer limiter.mu.Unlock()
 	for class, callers := range limiter.waiting {
 		want[class] = uint32(len(callers))
+		if want[class] == 0 && !limiter.hasPrefetched(payment.PriorityClass(class)) {
+			want[class] = limiter.expected[class]
+		}
 	}
+	expected = limiter.expected
+	limiter.expected = payment.Permits{}
 	if want == (payment.Permits{}) {
 		limiter.running = false
-		return want, 0, false
+		return want, expected, 0, false
 	}
 	exceeded = limiter.exceeded
 	limiter.exceeded = 0
-	return want, exceeded, true
+	return want, expected, exceeded, true
 }
 
 // takeFromFallback takes permits from the small local budget that is used while the cluster cannot hand out any.
@@ -208,7 +235,7 @@ func (limiter *RateLimiter) takeFromFallback(want payment.Permits, exceeded paym
 
 // distribute hands permits for provider calls to waiting callers. It keeps a few spare ones for the duration validFor,
 // and returns the rest.
-func (limiter *RateLimiter) distribute(permits payment.Permits, validFor time.Duration) (unused payment.Permits) {
+func (limiter *RateLimiter) distribute(permits, expected payment.Permits, validFor time.Duration) (unused payment.Permits) {
 	limiter.mu.Lock()
 	defer limiter.mu.Unlock()
 	for class := range permits {
@@ -218,7 +245,7 @@ func (limiter *RateLimiter) distribute(permits payment.Permits, validFor time.Du
 		}
 		limiter.waiting[class] = limiter.waiting[class][n:]
 		unused[class] = permits[class] - uint32(n)
-		if keep := min(unused[class], limiter.prefetchMax()); keep > 0 {
+		if keep := min(unused[class], max(limiter.prefetchMax(), expected[class])); keep > 0 {
 			limiter.prefetched[class] = keep
 			limiter.prefetchedUntil[class] = time.Now().Add(validFor)
 			unused[class] -= keep

@@ -52,6 +52,8 @@ type Result struct {
 	// They are left out if the event has no payment rules, price types or price steps.
 	Tickets  []holdfast.Ticket
 	OrderFee holdfast.Amounts
+	// TypePrices is that of the same hold, if the event has price steps. Otherwise the prices are those of the tiers.
+	TypePrices [][]int64
 	// Scan is the record that a Scan or UndoScan command made or found.
 	Scan *holdfast.Scan
 }
@@ -94,6 +96,7 @@ const (
 	hasReason
 	hasBill
 	hasScan
+	hasTypePrices
 	hasAll = 1<<iota - 1
 )
 
@@ -112,7 +115,7 @@ func (r *Result) fields() (bits uint32) {
 		{hasVersion, r.Version != 0}, {hasQueueNumber, r.QueueNumber != 0}, {hasPosition, r.Position != 0}, {hasCalledUpTo, r.CalledUpTo != 0},
 		{hasSessionDeadline, r.SessionDeadline != 0}, {hasOrderState, r.OrderState != 0}, {hasEffect, r.Effect != 0},
 		{hasEntries, len(r.Entries) > 0}, {hasField, r.Field != ""}, {hasReason, r.Reason != ""},
-		{hasBill, len(r.Tickets) > 0}, {hasScan, r.Scan != nil},
+		{hasBill, len(r.Tickets) > 0}, {hasScan, r.Scan != nil}, {hasTypePrices, len(r.TypePrices) > 0},
 	} {
 		if f.set {
 			bits |= f.bit
@@ -214,7 +217,31 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 	if fields&hasScan != 0 {
 		b = appendScan(b, r.Scan)
 	}
+	if fields&hasTypePrices != 0 {
+		b = appendTypePrices(b, r.TypePrices)
+	}
 	return b
+}
+
+func appendTypePrices(b []byte, all [][]int64) []byte {
+	b = append(b, byte(len(all)))
+	for _, prices := range all {
+		b = append(b, byte(len(prices)))
+		for _, minor := range prices {
+			b = binary.LittleEndian.AppendUint64(b, uint64(minor))
+		}
+	}
+	return b
+}
+
+func (r *reader) typePrices() [][]int64 {
+	all := make([][]int64, r.u8())
+	for i := range all {
+		for range r.u8() {
+			all[i] = append(all[i], int64(r.u64()))
+		}
+	}
+	return all
 }
 
 func appendAmounts(b []byte, a holdfast.Amounts) []byte {
@@ -353,6 +380,9 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 	}
 	if fields&hasScan != 0 {
 		result.Scan = r.scan()
+	}
+	if fields&hasTypePrices != 0 {
+		result.TypePrices = r.typePrices()
 	}
 }
 

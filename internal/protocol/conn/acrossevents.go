@@ -5,33 +5,44 @@ import (
 	"context"
 	"iter"
 	"slices"
-	"sync"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file sends the reads across events, which every shard answers a part of.
 
-// AskEachShard makes a read on all shards that store events, at the same time. requestFor returns the request for a shard.
+// AskEachShard makes a read on all shards that store events, at the same time. requestFor returns the request for a shard,
+// and may be called concurrently.
 // The answer of shard 1 is at index 0. The call fails if any shard fails.
 func AskEachShard[Q, A any](ctx context.Context, c Client, read query.Read[Q, A],
 	requestFor func(holdfast.ShardID) Q, opts ...ReadOption) ([]A, error) {
-	// The routes cannot serve, because they lack a shard that is new, or has no leader.
-	count, err := AskDirectory(ctx, c, query.ShardCount, query.None{}, opts...)
-	if err != nil {
-		return nil, err
+	var answers []A
+	askUpTo := func(count int) error {
+		asked := len(answers)
+		answers = append(answers, make([]A, max(min(count, holdfast.ShardsMax)-asked, 0))...)
+		return parallel.Each(len(answers)-asked, func(i int) (err error) {
+			shard := holdfast.ShardID(asked + i + 1)
+			answers[asked+i], err = AskShard(ctx, c, shard, read, requestFor(shard), opts...)
+			return err
+		})
 	}
-	answers := make([]A, min(count, holdfast.ShardsMax))
-	failures := make([]error, len(answers))
-	var asking sync.WaitGroup
-	for i := range answers {
-		shard := holdfast.ShardID(i + 1)
-		q := requestFor(shard)
-		asking.Go(func() { answers[i], failures[i] = AskShard(ctx, c, shard, read, q, opts...) })
+	// The routes may lack a shard that is new, so the directory is asked for their number too.
+	var count int
+	err := parallel.Do(
+		func() error {
+			n, err := AskDirectory(ctx, c, query.ShardCount, query.None{}, opts...)
+			count = int(n)
+			return err
+		},
+		func() error { return askUpTo(len(Of(c).routes.shards())) },
+	)
+	if err == nil {
+		err = askUpTo(count)
 	}
-	asking.Wait()
-	return answers, cmp.Or(failures...)
+	return answers, err
 }
 
 // AskShards returns the parts of an answer, in which each event occurs once. A migration between two of the reads would count
@@ -53,6 +64,7 @@ func AskShards[Q, A any](ctx context.Context, c Client, read query.Read[Q, query
 			return parts, nil
 		}
 		before = migrations
+		readscope.Forget(ctx)
 	}
 	return nil, &holdfast.Error{Kind: holdfast.Unavailable, Op: opOf(read.Row),
 		Message: "events are migrating between shards all the time; try again when they have arrived"}

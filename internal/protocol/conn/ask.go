@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/protocol/retry"
@@ -41,7 +42,7 @@ func AskDirectory[Q, A any](ctx context.Context, c Client, read query.Read[Q, A]
 }
 
 func ask[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q) (none A, _ error) {
-	m, err := r.fetch(ctx, read.Row, codec.Append(nil, &q))
+	m, err := r.fetchOnce(ctx, read.Row, codec.Append(nil, &q))
 	if err != nil {
 		return none, err
 	}
@@ -50,6 +51,28 @@ func ask[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q
 		return none, WithOp(opOf(read.Row), err)
 	}
 	return answer, nil
+}
+
+// scopedRead identifies a read in a read scope. Clients may have different rights, so they share nothing.
+type scopedRead struct {
+	c       *Conn
+	read    *query.Row
+	group   readGroup
+	request string
+}
+
+// fetchOnce is fetch, unless the read scope of ctx has the answer.
+func (r *readState) fetchOnce(ctx context.Context, read *query.Row, encoded []byte) (*api.ReadAnswer, error) {
+	if !readscope.Shares(ctx) {
+		return r.fetch(ctx, read, encoded)
+	}
+	request := r.envelope(read, encoded)
+	key := scopedRead{r.c, read, readGroup{request.Shard, request.Event, r.stale}, string(encoded)}
+	m, err := readscope.Once(ctx, key, func() (*api.ReadAnswer, error) { return r.fetch(ctx, read, encoded) })
+	if r.event != nil { // the shared read may have found that the event has migrated
+		*r.event, _ = r.c.Resolve(ctx, *r.event)
+	}
+	return m, err
 }
 
 // fetch sends an encoded request, with retries, and returns the encoded answer.

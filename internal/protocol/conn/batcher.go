@@ -30,14 +30,15 @@ type batcherKey struct {
 	group  any
 }
 
-// batcher has at most one call of a method running at one node. Requests that arrive meanwhile share the next call.
+// batcher has one call of a method running at one node, or a few if the cluster is far. Requests that arrive meanwhile share
+// the next call.
 type batcher[Q, A any] struct {
 	*BatchMethod[Q, A]
 	conn *Conn
 	cc   *grpc.ClientConn
 
 	mu       sync.Mutex
-	busy     bool      // a call is running, or a goroutine is about to make one
+	senders  int       // goroutines that make a call, or are about to
 	nextSend time.Time // see pacer.next
 	waiting  []*batchedRequest[Q, A]
 }
@@ -79,8 +80,8 @@ func (m *BatchMethod[Q, A]) Ask(ctx context.Context, c *Conn, cc *grpc.ClientCon
 	create := func() any { return &batcher[Q, A]{BatchMethod: m, conn: c, cc: cc} }
 	b := c.batchers.get(batcherKey{m, cc, group}, create).(*batcher[Q, A])
 	b.mu.Lock()
-	if now := time.Now(); !b.busy && !now.Before(b.nextSend) {
-		b.busy = true
+	if now := time.Now(); b.senders == 0 && !now.Before(b.nextSend) {
+		b.senders++
 		b.nextSend = b.sendTimeAfter(now)
 		b.mu.Unlock()
 		defer b.handOver()
@@ -96,11 +97,14 @@ func (m *BatchMethod[Q, A]) Ask(ctx context.Context, c *Conn, cc *grpc.ClientCon
 			Message: "too many requests are queued in this client; nothing was changed"}
 	}
 	r := &batchedRequest[Q, A]{ctx: ctx, request: request, done: make(chan struct{})}
-	idle := !b.busy
+	// If requests wait already, their sender takes this one too.
+	needsSender := len(b.waiting) == 0 && b.senders <= c.routes.extraCalls()
 	b.waiting = append(b.waiting, r)
-	b.busy = true
+	if needsSender {
+		b.senders++
+	}
 	b.mu.Unlock()
-	if idle {
+	if needsSender {
 		b.handOver()
 	}
 	select {
@@ -116,22 +120,28 @@ func (m *BatchMethod[Q, A]) Ask(ctx context.Context, c *Conn, cc *grpc.ClientCon
 
 // sendTimeAfter returns the earliest time for the next call after one that starts now.
 func (b *batcher[Q, A]) sendTimeAfter(now time.Time) time.Time {
-	return b.conn.pacer.next(now).Add(b.conn.pacer.readDelay())
+	paced := b.conn.pacer.next(now).Add(b.conn.pacer.readDelay())
+	if spaced := now.Add(distancePerCall); b.conn.routes.extraCalls() > 0 && spaced.After(paced) {
+		return spaced // otherwise a burst of requests would use up all calls at once
+	}
+	return paced
 }
 
-// handOver starts a goroutine that sends the waiting requests. If there are none, it marks the batcher as idle.
+// handOver starts a goroutine that sends the waiting requests. If there are none, the caller stops being a sender.
 func (b *batcher[Q, A]) handOver() {
 	if _, waiting := b.due(); waiting {
 		b.conn.startGoroutine(b.sendWaiting) // after Close, Ask returns without an answer
 	}
 }
 
-// due returns when the next call may start. If no request waits, it returns false and marks the batcher as idle.
+// due returns when the next call may start. If no request waits, it returns false, and the caller stops being a sender.
 func (b *batcher[Q, A]) due() (at time.Time, waiting bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.busy = len(b.waiting) > 0
-	return b.nextSend, b.busy
+	if len(b.waiting) == 0 {
+		b.senders--
+	}
+	return b.nextSend, len(b.waiting) > 0
 }
 
 // sendWaiting makes one call after another, until no request waits.

@@ -43,12 +43,11 @@ type Conn struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup // tracks the client's goroutines, so that Close can wait for them
 
-	routes        routes
-	descriptions  descriptions
-	events        eventCache
-	batchers      batchers
-	calls         sync.Pool                  // pool of *call
-	recentMembers atomic.Pointer[memberList] // for AskQuorum; nil after a failure
+	routes       routes
+	descriptions descriptions
+	events       eventCache
+	batchers     batchers
+	calls        sync.Pool // pool of *call
 
 	// These caches are copy-on-write: writers hold mu, and readers need no lock.
 	shardConns     atomic.Pointer[map[holdfast.ShardID]*shardConn]

@@ -2,14 +2,10 @@ package conn
 
 import (
 	"context"
-	"fmt"
-	"slices"
-	"time"
 
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/protocol/retry"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -66,97 +62,6 @@ func AskAll[T any](
 		}
 	}
 	return answers
-}
-
-// memberList is an answer of Conn.Members.
-type memberList struct {
-	members []*api.Member
-	readAt  time.Time
-}
-
-// membersValidFor is how long AskQuorum uses a list of members. The members themselves learn of changes no faster.
-const membersValidFor = time.Second
-
-// Counts reports whether the answer of members[i] counts for a quorum. All do, except beside a cluster's only voter:
-// otherwise its first learner would be a second node whose failure stops the sales.
-func Counts(members []*api.Member, i int) bool {
-	return members[i].GetOnlyVoter() || !slices.ContainsFunc(members, (*api.Member).GetOnlyVoter)
-}
-
-// Counting returns how many nodes count for a quorum.
-func Counting(members []*api.Member) int {
-	if slices.ContainsFunc(members, (*api.Member).GetOnlyVoter) {
-		return 1
-	}
-	return len(members)
-}
-
-// AskQuorum asks all nodes, repeatedly if necessary, until a quorum has answered.
-func AskQuorum[T any](
-	ctx context.Context, c *Conn, question func(context.Context, *grpc.ClientConn) (T, error),
-) ([]T, error) {
-	deadline := c.Deadline(ctx)
-	within, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-	for backoff := (retry.Backoff{}); ; {
-		known := c.recentMembers.Load()
-		if known == nil || time.Since(known.readAt) > membersValidFor {
-			members, err := c.Members(within)
-			if err != nil {
-				return nil, err
-			}
-			known = &memberList{members, time.Now()}
-			c.recentMembers.Store(known)
-		}
-		slow := time.AfterFunc(retry.AnswerTimeout, func() { c.routes.refreshAfter(retry.LookupInterval) })
-		answers, err := awaitQuorum(within, known.members, AskAll(c, known.members, question))
-		slow.Stop()
-		if err == nil || isFinal(err) {
-			return answers, err
-		}
-		c.recentMembers.Store(nil)
-		c.routes.refreshAfter(retry.LookupInterval) // it finds other paths to nodes that do not answer
-		if err = c.awaitRetry(within, &backoff, deadline, err); err != nil {
-			return nil, err
-		}
-	}
-}
-
-// awaitQuorum collects answers until a quorum of the nodes has succeeded, or so many have failed that a quorum
-// is impossible.
-func awaitQuorum[T any](
-	ctx context.Context, all []*api.Member, asked <-chan MemberAnswer[T],
-) (answers []T, err error) {
-	for failed, members := 0, Counting(all); ; {
-		select {
-		case a := <-asked:
-			if !Counts(all, a.Member) {
-				continue
-			}
-			if a.Err == nil {
-				answers = append(answers, a.Answer)
-			} else {
-				failed++
-				if err == nil || isFinal(a.Err) {
-					err = a.Err
-				}
-			}
-		case <-ctx.Done():
-			return nil, &holdfast.Error{
-				Kind:    holdfast.Unavailable,
-				Message: "a quorum of the nodes did not answer in time; it is safe to repeat the request",
-				Err:     ctx.Err(),
-			}
-		}
-		if len(answers) > members/2 {
-			return answers, nil
-		}
-		if failed >= members-members/2 {
-			e := *ToError(err)
-			e.Message = fmt.Sprintf("%d of %d nodes failed: %s", failed, members, e.Message)
-			return nil, &e
-		}
-	}
 }
 
 // AskRoutes is the query for the cluster's nodes and leaders.

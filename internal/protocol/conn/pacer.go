@@ -10,7 +10,7 @@ import (
 // pacer decides how long a busy Conn collects requests before it sends them. A batch costs the client and the nodes far
 // more CPU time than a request in it: calls, wake-ups, a log entry, disk syncs. So longer intervals let the same
 // machines do more, but they help only when the machines are busy. Busy machines answer slowly, so the interval follows
-// the round-trip time. It is safe for concurrent use.
+// the round-trip time, less the distance. It is safe for concurrent use.
 type pacer struct {
 	intervalMax time.Duration // 0: never wait
 	roundTrip   atomic.Int64  // of batches of commands, in nanoseconds; smoothed as in RFC 6298
@@ -23,10 +23,10 @@ func (c *Conn) SetBacklogged(backlogged bool) { c.pacer.backlogged.Store(backlog
 
 func (p *pacer) enabled() bool { return p.intervalMax > 0 }
 
-// observe records how long a batch of commands took. Concurrent calls may lose a sample, which does no harm.
+// observe records how much longer than the distance a batch of commands took. Concurrent calls may lose a sample, which does no harm.
 func (p *pacer) observe(took time.Duration) {
 	smoothed := p.roundTrip.Load()
-	p.roundTrip.Store(smoothed + (int64(min(took, p.intervalMax))-smoothed)/8)
+	p.roundTrip.Store(smoothed + (int64(min(max(took, 0), p.intervalMax))-smoothed)/8)
 }
 
 // interval returns the shortest of intervalMax/16, /8, /4, /2 and /1 that is longer than a round trip. Each divides the next,

@@ -106,7 +106,7 @@ func (r *readState) nextMember(ctx context.Context) (string, error) {
 	case first && r.shared && r.c.pacer.enabled():
 		return r.c.routes.currentMember(), nil
 	}
-	return r.c.routes.nextMember(), nil
+	return r.c.routes.nextMember(first), nil
 }
 
 // tryContext returns the context for a call to one node. The context ends on timeout, or as soon as another node is

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -35,6 +36,10 @@ type routes struct {
 	roster    []*api.Member                  // from the latest answer
 	answers   map[string]*api.RoutesResponse // by address; nil after a failure, absent before the first request ends
 	searching map[string]bool                // addresses for which searchPath runs
+
+	roundTrips     map[string][]time.Duration    // by address, oldest first: see distance.go
+	leaderDistance atomic.Int64                  // the round trip to the farthest leader, in nanoseconds
+	replicas       atomic.Pointer[[]*api.Member] // for AskQuorum; nil before the first answer
 }
 
 // refreshRound tracks one round of requests that ask all nodes concurrently which nodes lead the shards.
@@ -65,6 +70,7 @@ func (r *routes) init(c *Conn, endpoints []string) {
 	r.inFlight = map[string]bool{}
 	r.searching = map[string]bool{}
 	r.answers = map[string]*api.RoutesResponse{}
+	r.roundTrips = map[string][]time.Duration{}
 	r.unresponsiveAt = map[string]time.Time{}
 }
 
@@ -106,21 +112,26 @@ func (r *routes) shards() (all []holdfast.ShardID) {
 }
 
 // nextMember returns the nodes' addresses in turn, to spread stale reads and watches. It skips nodes that timed out
-// recently, unless all of them did.
-func (r *routes) nextMember() string {
+// recently, unless all of them did. For a first try it also skips far nodes.
+func (r *routes) nextMember(isFirstTry bool) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.advance()
+	return r.advance(isFirstTry)
 }
 
 // advance implements nextMember. The caller must hold r.mu.
-func (r *routes) advance() string {
+func (r *routes) advance(skipFar bool) string {
+	isFar := r.farMembers()
 	for range r.members {
 		r.next++
 		address := r.members[r.next%len(r.members)]
-		if at, silent := r.unresponsiveAt[address]; !silent || time.Since(at) >= avoidUnresponsiveFor {
+		at, wasSilent := r.unresponsiveAt[address]
+		if isSilent := wasSilent && time.Since(at) < avoidUnresponsiveFor; !isSilent && !(skipFar && isFar(address)) {
 			return address
 		}
+	}
+	if skipFar {
+		return r.advance(false)
 	}
 	return r.members[r.next%len(r.members)]
 }
@@ -131,7 +142,7 @@ func (r *routes) currentMember() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if now := time.Now(); !now.Before(r.currentUntil) {
-		r.current = r.advance()
+		r.current = r.advance(true)
 		r.currentUntil = now.Add(turnLength)
 	}
 	return r.current
@@ -212,7 +223,9 @@ func (r *routes) ask(n *refreshRound, address string) {
 	ctx, cancel := context.WithTimeout(r.c.ctx, routesTimeout)
 	defer cancel()
 	slow := time.AfterFunc(retry.AnswerTimeout, func() { r.suspect(address) })
+	sentAt := time.Now()
 	answer, err := fetchRoutes(ctx, r.c, address)
+	took := time.Since(sentAt)
 	if slow.Stop() && err != nil && !isFinal(err) {
 		r.suspect(address)
 	}
@@ -225,6 +238,9 @@ func (r *routes) ask(n *refreshRound, address string) {
 	r.answers[address] = answer
 	if err != nil {
 		r.answers[address] = nil
+	} else {
+		r.observeRoundTrip(address, took)
+		r.collectReplicas(answer)
 	}
 	delete(r.inFlight, address)
 	n.waiting--
@@ -302,6 +318,7 @@ func (r *routes) setMembers(members []*api.Member) {
 	}
 	r.roster = members[:min(len(members), membersMax)]
 	maps.DeleteFunc(r.answers, func(address string, _ *api.RoutesResponse) bool { return !known[address] })
+	maps.DeleteFunc(r.roundTrips, func(address string, _ []time.Duration) bool { return !known[address] })
 }
 
 // leaderChanged tells the shard's connection about the new leader.

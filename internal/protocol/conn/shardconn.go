@@ -22,6 +22,7 @@ const (
 
 	// inFlightMax limits the number of unanswered batches. Three keep the leader busy: it writes two log entries at a
 	// time, while a third batch waits. Further commands accumulate in the client, which makes the next batch larger.
+	// A far leader gets more: see routes.extraCalls.
 	inFlightMax = 3
 
 	// retireGrace is how long the client waits for a former leader to answer the batches already sent to it. After
@@ -149,7 +150,7 @@ func (sc *shardConn) sendBatch(stream *leaderStream, linger time.Duration) (prio
 func (sc *shardConn) awaitWork() bool {
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
-	for !sc.closed && (sc.commands == 0 || sc.stream != nil && len(sc.stream.inFlight) >= inFlightMax) {
+	for !sc.closed && (sc.commands == 0 || sc.stream != nil && len(sc.stream.inFlight) >= inFlightMax+sc.conn.routes.extraCalls()) {
 		sc.changed.Wait()
 	}
 	return !sc.closed
@@ -301,7 +302,7 @@ func (sc *shardConn) deliver(b *batch, answer *api.BatchResult) {
 		return
 	}
 	sc.observeClock(logPosition.Clock)
-	sc.conn.pacer.observe(time.Since(b.sentAt))
+	sc.conn.pacer.observe(time.Since(b.sentAt) - time.Duration(sc.conn.routes.leaderDistance.Load()))
 	rest := answer.GetResults()
 	for _, call := range b.calls {
 		var results []byte

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/retry"
 )
@@ -48,6 +49,15 @@ func (c *Conn) Send(ctx context.Context, event holdfast.EventRef, cmd command.Co
 		return WithOp(opOfCommand(cmd), Invalid(result.Field, "%s; nothing was changed", result.Reason))
 	}
 	return err
+}
+
+// SendInBackground is Send for a command that only saves work later. It returns at once, and gives up after timeout or at Close.
+func (c *Conn) SendInBackground(event holdfast.EventRef, cmd command.Command, timeout time.Duration) {
+	c.startGoroutine(func() {
+		ctx, cancel := context.WithTimeout(c.ctx, timeout)
+		defer cancel()
+		_ = c.Send(ctx, event, cmd)
+	})
 }
 
 // SubmitWithPerson is like Submit, for a command about a hold. Unless person is empty, it first stores these encrypted
@@ -156,6 +166,7 @@ func (c *Conn) sendToShard(
 	if err != nil {
 		return err
 	}
+	defer readscope.Forget(ctx)
 	if cmds[0].Head().ID != (holdfast.CommandID{}) {
 		return conn.execute(ctx, deadline, cmds, results)
 	}

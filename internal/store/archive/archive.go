@@ -199,3 +199,11 @@ func (a *Archive) writeLoop() {
 		}
 	}
 }
+
+// Growth returns the size limit of the archive, and how many bytes it may still grow by.
+func (a *Archive) Growth() (limitBytes, leftBytes int64) {
+	s := a.files
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.limits.TotalBytes, max(s.limits.TotalBytes-s.totalBytes(), 0)
+}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -76,14 +77,19 @@ func (v *Vault) keyForNote(ctx context.Context, c *client.Client, o *holdfast.Or
 			return key, err
 		}
 		if key, err = keyRefOf(buyer.Hold, blob); err != nil {
-			return v.newKey(ctx, buyer)
+			return v.NewKey(ctx, buyer)
 		}
 	}
 	key, err = v.keys.PersonKey(ctx, buyer.Hold, key.Salt)
 	if errors.Is(err, holdfast.NotFound) {
-		return v.newKey(ctx, buyer)
+		return v.NewKey(ctx, buyer)
 	}
 	return key, err
+}
+
+// ReadNotesAhead begins the first read of Notes: see readscope.Ahead.
+func ReadNotesAhead(ctx context.Context, c *client.Client, event holdfast.EventRef, order holdfast.OrderID) {
+	readscope.Ahead(ctx, func() { _, _ = conn.Ask(ctx, c, event, query.Notes, query.OrderRequest{Order: order}) })
 }
 
 // Notes returns the notes on the purchase of an order, oldest first. It leaves out those that were removed, and those whose key

@@ -1,6 +1,7 @@
 package person
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -47,28 +49,34 @@ func (s Store) EncryptedPerson(ctx context.Context, event holdfast.EventRef, hol
 }
 
 // The keys that encrypt personal data are stored on every node, outside the Raft log. PutPersonKey writes to a
-// quorum of the nodes and PersonKey reads from a quorum. Any two quorums overlap, so a read always finds a
+// quorum of the directory's voters and PersonKey reads from a quorum. Any two quorums overlap, so a read always finds a
 // stored key, or learns that it was erased. An erasure is complete only when every node has confirmed it.
+
+type keyAnswer = conn.ReplicaAnswer[*api.PersonKeyResponse]
 
 // Concurrent calls of PutPersonKey share a request to each node, and so do those of PersonKey.
 var (
-	putKeys = &conn.BatchMethod[*api.PutPersonKeyRequest, *api.PersonKeyResponse]{
+	putKeys = &conn.BatchMethod[*api.PutPersonKeyRequest, keyAnswer]{
 		RequestsMax: keysPerCall,
-		Call: func(ctx context.Context, cc *grpc.ClientConn,
-			keys []*api.PutPersonKeyRequest) ([]*api.PersonKeyResponse, error) {
-			answer, err := api.NewPersonsClient(cc).Put(ctx, &api.PutPersonKeysRequest{Keys: keys})
-			return answer.GetKeys(), err
+		Call: func(ctx context.Context, cc *grpc.ClientConn, keys []*api.PutPersonKeyRequest) ([]keyAnswer, error) {
+			return answerOfEachKey(api.NewPersonsClient(cc).Put(ctx, &api.PutPersonKeysRequest{Keys: keys}))
 		},
 	}
-	getKeys = &conn.BatchMethod[*api.GetPersonKeyRequest, *api.PersonKeyResponse]{
+	getKeys = &conn.BatchMethod[*api.GetPersonKeyRequest, keyAnswer]{
 		RequestsMax: keysPerCall,
-		Call: func(ctx context.Context, cc *grpc.ClientConn,
-			keys []*api.GetPersonKeyRequest) ([]*api.PersonKeyResponse, error) {
-			answer, err := api.NewPersonsClient(cc).Keys(ctx, &api.PersonKeysRequest{Keys: keys})
-			return answer.GetKeys(), err
+		Call: func(ctx context.Context, cc *grpc.ClientConn, keys []*api.GetPersonKeyRequest) ([]keyAnswer, error) {
+			return answerOfEachKey(api.NewPersonsClient(cc).Keys(ctx, &api.PersonKeysRequest{Keys: keys}))
 		},
 	}
 )
+
+func answerOfEachKey(m *api.PersonKeysResponse, err error) ([]keyAnswer, error) {
+	answers := make([]keyAnswer, len(m.GetKeys()))
+	for i, key := range m.GetKeys() {
+		answers[i] = keyAnswer{Answer: key, Replica: m.GetReplica()}
+	}
+	return answers, err
+}
 
 const keysPerCall = 1000
 
@@ -77,10 +85,10 @@ const keysPerCall = 1000
 func (s Store) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
 	q := &api.PutPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:], Wrapped: k.Wrapped[:], Event: uint32(k.Event)}
 	answers, err := conn.AskQuorum(ctx, conn.Of(s.client),
-		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
+		func(ctx context.Context, cc *grpc.ClientConn) (keyAnswer, error) {
 			answer, err := putKeys.Ask(ctx, conn.Of(s.client), cc, nil, q)
-			if failure := answer.GetFailure(); failure != nil {
-				return nil, conn.FailureError(failure)
+			if failure := answer.Answer.GetFailure(); failure != nil {
+				return answer, conn.FailureError(failure)
 			}
 			return answer, err
 		})
@@ -100,10 +108,15 @@ func (s Store) PersonKey(
 ) (holdfast.PersonKey, error) {
 	k := holdfast.PersonKey{Hold: hold, Salt: salt}
 	q := &api.GetPersonKeyRequest{Hold: hold[:], Salt: salt[:]}
-	answers, err := conn.AskQuorum(ctx, conn.Of(s.client),
-		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
+	type keyRead struct {
+		Store
+		holdfast.PersonKey
+	}
+	answers, err := readscope.Once(ctx, keyRead{s, k}, func() ([]*api.PersonKeyResponse, error) {
+		return conn.AskQuorum(ctx, conn.Of(s.client), func(ctx context.Context, cc *grpc.ClientConn) (keyAnswer, error) {
 			return getKeys.Ask(ctx, conn.Of(s.client), cc, nil, q)
 		})
+	})
 	var found *api.PersonKeyResponse
 	if err == nil {
 		found, err = mergeKeyAnswers(answers)
@@ -138,6 +151,8 @@ func mergeKeyAnswers(answers []*api.PersonKeyResponse) (found *api.PersonKeyResp
 // Erasure is the result of ErasePersons. It shows which nodes have destroyed the encryption keys.
 type Erasure struct {
 	Members []MemberErasure
+	// HasQuorum is true if most voters have destroyed the keys. Only then is the data certainly unreadable.
+	HasQuorum bool
 }
 
 // MemberErasure says whether one cluster node has destroyed the keys that encrypt the personal data to be erased.
@@ -148,14 +163,12 @@ type MemberErasure struct {
 
 // Complete reports whether every node has destroyed the keys that encrypt the erased personal data.
 func (f Erasure) Complete() bool {
-	return len(f.Members) > 0 && !slices.ContainsFunc(f.Members, func(m MemberErasure) bool { return m.Err != nil })
+	return f.HasQuorum && !slices.ContainsFunc(f.Members, func(m MemberErasure) bool { return m.Err != nil })
 }
 
-// CheckQuorum returns an error of kind holdfast.Unavailable unless most nodes have destroyed the keys. Only then is the
-// data certainly unreadable.
+// CheckQuorum returns an error of kind holdfast.Unavailable unless f.HasQuorum.
 func (f Erasure) CheckQuorum() error {
-	confirmed := slices.DeleteFunc(slices.Clone(f.Members), func(m MemberErasure) bool { return m.Err != nil })
-	if 2*len(confirmed) <= len(f.Members) {
+	if !f.HasQuorum {
 		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "erase persons", Message: "too few nodes have answered: try again"}
 	}
 	return nil
@@ -184,6 +197,7 @@ func (s Store) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasu
 		f.Members = append(f.Members, MemberErasure{ID: m.GetId(), Name: m.GetName(), Address: m.GetClientAddress(),
 			Err: &holdfast.Error{Kind: holdfast.Unavailable, Op: op, Message: "the node has not answered yet"}})
 	}
+	var answered []*api.KeyReplica
 	for range members {
 		select {
 		case a := <-asked:
@@ -191,6 +205,8 @@ func (s Store) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasu
 			if a.Err != nil {
 				f.Members[a.Member].Err = conn.WithOp(op, a.Err)
 			}
+			answered = append(answered, a.Answer.GetReplica())
+			f.HasQuorum = conn.IsQuorum(answered)
 		case <-ctx.Done():
 			return f, nil
 		}
@@ -202,21 +218,22 @@ func (s Store) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasu
 // nodes. If there are more than PersonHoldsMax, it truncates the list and returns false as its second result.
 func (s Store) PersonHolds(ctx context.Context, event holdfast.EventID) (holds []holdfast.HoldID, all bool, err error) {
 	answers, err := conn.AskQuorum(ctx, conn.Of(s.client),
-		func(ctx context.Context, cc *grpc.ClientConn) (page [][]byte, err error) {
-			for from := uint32(0); len(page) <= PersonHoldsMax; {
+		func(ctx context.Context, cc *grpc.ClientConn) (holds conn.ReplicaAnswer[[][]byte], _ error) {
+			for from := uint32(0); len(holds.Answer) <= PersonHoldsMax; {
 				answer, err := api.NewPersonsClient(cc).Holds(ctx, &api.PersonHoldsRequest{
 					Event: uint32(event),
 					From:  from,
 				})
 				if err != nil {
-					return nil, err
+					return holds, err
 				}
-				page = append(page, answer.GetHolds()...)
+				holds.Answer = append(holds.Answer, answer.GetHolds()...)
+				holds.Replica = cmp.Or(holds.Replica, answer.GetReplica())
 				if from = answer.GetNext(); from == 0 {
 					break
 				}
 			}
-			return page, nil
+			return holds, nil
 		})
 	if err != nil {
 		return nil, false, conn.WithOp("persons", err)
@@ -270,14 +287,14 @@ func (s Store) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) er
 	for _, k := range keys {
 		q.Keys = append(q.Keys, &api.GetPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:]})
 	}
-	ask := func(ctx context.Context, cc *grpc.ClientConn) ([]*api.PersonKeyResponse, error) {
+	type answer = conn.ReplicaAnswer[[]*api.PersonKeyResponse]
+	members, err := conn.AskQuorum(ctx, conn.Of(s.client), func(ctx context.Context, cc *grpc.ClientConn) (answer, error) {
 		m, err := api.NewPersonsClient(cc).Keys(ctx, q)
 		if err == nil && len(m.GetKeys()) != len(q.Keys) {
 			err = &holdfast.Error{Kind: holdfast.Internal, Message: "a node returned the wrong number of keys"}
 		}
-		return m.GetKeys(), err
-	}
-	members, err := conn.AskQuorum(ctx, conn.Of(s.client), ask)
+		return answer{Answer: m.GetKeys(), Replica: m.GetReplica()}, err
+	})
 	if err != nil {
 		return conn.WithOp("get person keys", err)
 	}
@@ -291,4 +308,14 @@ func (s Store) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) er
 		copy(keys[i].Wrapped[:], found.GetWrapped())
 	}
 	return nil
+}
+
+// CheckQuorum returns nil if a quorum of the key stores takes keys, as each checkout needs. It retries until ctx ends.
+func (s Store) CheckQuorum(ctx context.Context) error {
+	type answer = conn.ReplicaAnswer[struct{}]
+	_, err := conn.AskQuorum(ctx, conn.Of(s.client), func(ctx context.Context, cc *grpc.ClientConn) (answer, error) {
+		m, err := api.NewPersonsClient(cc).Put(ctx, &api.PutPersonKeysRequest{})
+		return answer{Replica: m.GetReplica()}, err
+	})
+	return err
 }

@@ -6,10 +6,12 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
@@ -22,7 +24,7 @@ type KeyStore interface {
 	) (holdfast.PersonKey, error)
 }
 
-// A Vault encrypts and decrypts personal data. It never caches the keys of that data, so erasing a key makes the data
+// A Vault encrypts and decrypts personal data. It keeps no key of that data beyond one request, so erasing a key makes the data
 // unreadable at once. It is safe for concurrent use.
 type Vault struct {
 	masterKeys *MasterKeys
@@ -57,18 +59,29 @@ const (
 func (v *Vault) Encrypt(
 	ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, p Person,
 ) (blob []byte, err error) {
-	clean := Clean
-	if p.Email.IsZero() && p != (Person{}) { // a box office customer need not give an email address
-		clean = cleanWithoutEmail
-	}
-	if p, err = clean(p); err != nil {
+	if p, err = cleanBuyer(p); err != nil {
 		return nil, err
 	}
-	stored, err := v.newKey(ctx, Record{event, hold})
+	stored, err := v.NewKey(ctx, Record{event, hold})
 	if err != nil {
 		return nil, err
 	}
+	return v.EncryptWith(stored, p)
+}
+
+// EncryptWith is Encrypt with a key that NewKey has stored. Use each key once.
+func (v *Vault) EncryptWith(stored holdfast.PersonKey, p Person) (blob []byte, err error) {
+	if p, err = cleanBuyer(p); err != nil {
+		return nil, err
+	}
 	return v.seal(purposePerson, stored, p.pack())
+}
+
+func cleanBuyer(p Person) (Person, error) {
+	if p.Email.IsZero() && p != (Person{}) { // a box office customer need not give an email address
+		return cleanWithoutEmail(p)
+	}
+	return Clean(p)
 }
 
 // What a ciphertext contains: see associatedData.
@@ -77,8 +90,8 @@ const (
 	purposeNote   = "holdfast note v1"
 )
 
-// newKey creates a data key, and stores it on a quorum of the nodes.
-func (v *Vault) newKey(ctx context.Context, r Record) (holdfast.PersonKey, error) {
+// NewKey creates a data key, and stores it on a quorum of the nodes. A record can have only a few.
+func (v *Vault) NewKey(ctx context.Context, r Record) (holdfast.PersonKey, error) {
 	key := make([]byte, dataKeyBytes)
 	rand.Read(key)
 	defer clear(key)
@@ -178,11 +191,15 @@ func (v *Vault) DecryptHolders(ctx context.Context, c *client.Client,
 // LookupHolders is like Lookup, for the friends who hold tickets of an order.
 func (v *Vault) LookupHolders(ctx context.Context, from CiphertextReader, event holdfast.EventRef,
 	order *holdfast.Order) (holders map[holdfast.TransferID]Person, err error) {
+	persons := make([]Person, len(order.Tickets))
+	transferred := slices.DeleteFunc(slices.Clone(order.Tickets), func(t holdfast.Ticket) bool { return t.Holder.IsZero() })
+	err = parallel.Each(len(transferred), func(i int) (err error) {
+		persons[i], _, err = v.Lookup(ctx, from, event, transferred[i].Holder.Hold())
+		return err
+	})
 	holders = map[holdfast.TransferID]Person{}
-	for _, t := range order.Tickets {
-		if !t.Holder.IsZero() && err == nil {
-			holders[t.Holder], _, err = v.Lookup(ctx, from, event, t.Holder.Hold())
-		}
+	for i, t := range transferred {
+		holders[t.Holder] = persons[i]
 	}
 	return holders, err
 }

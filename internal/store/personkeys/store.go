@@ -29,7 +29,7 @@ type Store struct {
 	index *keyIndex
 	files *keyFiles // used only by the Run goroutine
 
-	synced atomic.Bool // true once the keys of the other nodes have been copied
+	syncedUnder atomic.Pointer[[]string] // see SyncedUnder
 
 	requests chan changeRequest
 	stopped  chan struct{} // closed when Run returns

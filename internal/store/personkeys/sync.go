@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -21,9 +22,9 @@ import (
 //	request:  from uint16 | digests [1024] uint64
 //	answer:   next uint16 | more uint8 | erased uint32 | keys uint32 | holds | keys
 const (
-	syncPause      = 100 * time.Millisecond // pause between two syncs while the nodes differ
-	firstSyncPause = time.Second            // pause between attempts at the initial full sync
-	syncTimeout    = 10 * time.Second       // timeout for one request and its answer
+	syncPause        = 100 * time.Millisecond // pause between two syncs while the nodes differ
+	intervalsPerSync = 5                      // see RunSync
+	syncTimeout      = 10 * time.Second       // timeout for one request and its answer
 
 	syncRequestBytes   = 2 + bucketCount*8
 	syncReplyHeadBytes = 2 + 1 + 4 + 4
@@ -32,43 +33,78 @@ const (
 	syncAnswerRecordsMax = 4 * syncBatchRecords
 )
 
-// Member is another node of the cluster.
-type Member struct {
-	ID   string
-	Dial func() (net.Conn, error)
+// Cluster is what a node knows of the cluster before a round of syncs.
+type Cluster struct {
+	Self   string   // this node's id
+	Voters []string // the sorted ids of the nodes whose majority makes a change durable; empty if unknown
+	Others []Member // those that answer
 }
 
-// RunSync copies encryption keys and erasures from the other nodes until ctx is cancelled. interval is the time
-// between two syncs while all nodes have the same records.
-func (s *Store) RunSync(ctx context.Context, interval time.Duration, members func() []Member) {
+// Member is another node of the cluster.
+type Member struct {
+	ID     string
+	Voters []string // as that node knew them before this round
+	Dial   func() (net.Conn, error)
+}
+
+// RunSync copies encryption keys and erasures from the other nodes until ctx is cancelled. It looks at the cluster at each
+// interval. While all nodes have the same records and the voters stay, it syncs only at every intervalsPerSync-th look.
+func (s *Store) RunSync(ctx context.Context, interval time.Duration, look func() Cluster) {
 	from := map[string]uint16{} // by node id: the bucket at which the next request starts
+	skips := 0
 	for pause := syncPause; timing.Sleep(ctx, pause); {
 		pause = timing.UntilTick(interval)
-		others := members()
-		complete := len(others) > 0
-		for _, m := range others {
-			if ctx.Err() != nil {
-				return
-			}
-			next, more, err := s.syncFrom(ctx, m, from[m.ID])
-			from[m.ID] = next
-			complete = complete && err == nil && !more
-			if err != nil {
-				s.Log.Debug("could not sync keys to personal data from a node", "peer", m.ID, "error", err)
-			} else if more {
-				pause = syncPause
-			}
+		cluster := look()
+		if !slices.Equal(cluster.Voters, s.SyncedUnder()) {
+			s.syncedUnder.Store(nil)
+		} else if skips > 0 {
+			skips--
+			continue
 		}
-		if complete {
-			s.synced.Store(true)
-		} else if !s.Synced() {
-			pause = min(pause, firstSyncPause)
+		skips = intervalsPerSync - 1
+		if more := s.syncRound(ctx, cluster, from); more {
+			pause = syncPause
+			skips = 0
 		}
 	}
 }
 
-// Synced reports whether this node has copied all keys of the other nodes since it was started.
-func (s *Store) Synced() bool { return s.synced.Load() }
+// syncRound fetches one batch from each other node, and reports whether one of them has more.
+func (s *Store) syncRound(ctx context.Context, cluster Cluster, from map[string]uint16) (anyMore bool) {
+	copied := 0 // voters of whose records this node now has all
+	if slices.Contains(cluster.Voters, cluster.Self) {
+		copied++
+	}
+	for _, m := range cluster.Others {
+		if ctx.Err() != nil {
+			return false
+		}
+		next, more, err := s.syncFrom(ctx, m, from[m.ID])
+		from[m.ID] = next
+		switch {
+		case err != nil:
+			s.Log.Debug("could not sync keys to personal data from a node", "peer", m.ID, "error", err)
+		case more:
+			anyMore = true
+		case slices.Contains(cluster.Voters, m.ID) && slices.Equal(m.Voters, cluster.Voters):
+			copied++
+		}
+	}
+	if copied > len(cluster.Voters)/2 {
+		s.syncedUnder.Store(&cluster.Voters)
+	}
+	return anyMore
+}
+
+// SyncedUnder returns the current voters once this node has copied all records from most of them, at a time when they knew
+// that they are the voters; until then nil. Their answers no longer count for earlier voters, so this node then has every change
+// that a majority of those has acknowledged. Do not modify the result.
+func (s *Store) SyncedUnder() []string {
+	if voters := s.syncedUnder.Load(); voters != nil {
+		return *voters
+	}
+	return nil
+}
 
 // syncFrom fetches one batch of encryption keys and erasures from node m, and merges it into the store. It returns
 // where to continue, and whether m has more records that differ from ours.

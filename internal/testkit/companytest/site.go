@@ -133,6 +133,8 @@ func (s *Site) vault(c *client.Client) *person.Vault {
 type Frontend struct {
 	*frontend.Server
 	URL string
+	// Transport carries the requests of the browsers that SignIn returns. nil means the network.
+	Transport http.RoundTripper
 
 	site     *Site
 	provider checkout.ProviderInfo
@@ -219,7 +221,7 @@ func (f *Frontend) SignInLink(user holdfast.User) string {
 // SignIn returns a browser in which a member of staff is signed in.
 func (f *Frontend) SignIn(user holdfast.User) *http.Client {
 	jar, _ := cookiejar.New(nil) // it never fails
-	browser := &http.Client{Jar: jar}
+	browser := &http.Client{Jar: jar, Transport: f.Transport}
 	response, err := browser.Get(f.SignInLink(user))
 	f.site.must(err)
 	defer response.Body.Close()

@@ -122,8 +122,8 @@ type step struct {
 
 func newWalker(t *testing.T, f *Frontend, name string) *walker {
 	jar, _ := cookiejar.New(nil)
-	w := &walker{T: t, Frontend: f, name: name, browser: &http.Client{Jar: jar}, routes: http.NewServeMux(),
-		seen: map[string]bool{}, reached: map[string]bool{}}
+	w := &walker{T: t, Frontend: f, name: name, browser: &http.Client{Jar: jar, Transport: f.Transport},
+		routes: http.NewServeMux(), seen: map[string]bool{}, reached: map[string]bool{}}
 	for _, pattern := range f.Patterns() {
 		w.routes.Handle(pattern, http.NotFoundHandler())
 	}

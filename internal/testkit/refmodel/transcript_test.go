@@ -248,6 +248,7 @@ func sameResult(a, b command.Result) bool {
 		}
 		// TestTheResultOfAClaimHasTheBill compares them with the hold's view.
 		r.Tickets = nil
+		r.TypePrices = nil
 		r.OrderFee = holdfast.Amounts{}
 		// Concat turns empty slices into nil, so that DeepEqual treats the two alike.
 		r.Seats = slices.Concat(r.Seats)

@@ -30,6 +30,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/state/directory"
+	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -305,6 +306,14 @@ func (c *Cluster) Endpoints() []string { return c.members.Endpoints() }
 // DialOption returns the option that a client needs to reach this cluster over in-memory connections.
 func (c *Cluster) DialOption() client.Option {
 	return client.WithDialOptions(c.members.DialOption(clientHost, patience))
+}
+
+// SetDistance gives the connections between all clients and the nodes this round trip time. They must be in memory.
+func (c *Cluster) SetDistance(roundTrip time.Duration) {
+	for i := range c.cfg.Members {
+		c.members.Network.Set(clientHost, Name(i), memcluster.Link{Delay: roundTrip / 2})
+		c.members.Network.Set(Name(i), clientHost, memcluster.Link{Delay: roundTrip / 2})
+	}
 }
 
 // Client returns a new client of the cluster. It is closed with the cluster.

@@ -5,12 +5,16 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -22,6 +26,50 @@ type Service struct {
 	Accounts *Accounts     // an event whose account it lacks can sell only free orders
 	Vault    *person.Vault // encrypts buyers' names and email addresses; nil means they are not stored
 	Now      func() time.Time
+
+	newHolds cache.Cache[holdfast.HoldID, holdfast.BuyerID] // see ExpectCheckout
+	setUp    sync.Once
+}
+
+// ExpectCheckout notes a hold that this frontend has just granted. If its first checkout comes here too, the buyer's key is stored
+// while the hold is read. For any other hold that must wait, or a stranger could use up the few keys that a hold may have.
+func (s *Service) ExpectCheckout(h *holdfast.Hold) {
+	const newHoldsMax = 1 << 15
+	s.setUp.Do(func() { s.newHolds.Max = newHoldsMax })
+	if s.Vault != nil && !h.Repeated {
+		s.newHolds.Set(h.ID, h.Buyer, h.Remaining)
+	}
+}
+
+// readAndPrepare is HoldOfBuyer for a checkout. Meanwhile it stores a key for the buyer's details if it may; key is nil otherwise.
+func (s *Service) readAndPrepare(ctx context.Context, event holdfast.EventRef, buyer holdfast.BuyerID,
+	id holdfast.HoldID) (hold holdfast.Hold, key *holdfast.PersonKey, err error) {
+	read := func() (err error) {
+		hold, err = s.HoldOfBuyer(ctx, event, buyer, id)
+		return err
+	}
+	if owner, isNew := s.newHolds.Get(id); !isNew || owner != buyer {
+		err = read()
+		return hold, nil, err
+	}
+	s.newHolds.Set(id, buyer, 0)
+	err = parallel.Do(read, func() error {
+		stored, err := s.Vault.NewKey(ctx, person.Record{Event: event.ID, Hold: id})
+		if err == nil {
+			key = &stored
+		} else if errors.Is(err, holdfast.Denied) { // the request may need no key
+			return nil
+		}
+		return err
+	})
+	return hold, key, err
+}
+
+// expectProviderCall asks for the permit of the next call to the provider now, so that it arrives with the hold.
+func (s *Service) expectProviderCall(event *eventcache.Event, class payment.PriorityClass) {
+	if direct, ok := withoutLimits(s.Accounts.For(event)).(*DirectPayments); ok && event.Spec().PaymentRules.Enabled() {
+		direct.worker.ExpectCall(class)
+	}
 }
 
 // BuyerDetails is the data that a buyer enters at the checkout.
@@ -78,7 +126,8 @@ func (s *Service) Begin(
 ) (BeginResult, error) {
 	requestedAt := s.Now()
 	latencyStart := time.Now() // real time, even if a test has replaced s.Now
-	hold, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)
+	s.expectProviderCall(event, payment.PriorityCreate)
+	hold, key, err := s.readAndPrepare(ctx, event.Ref, buyer, id)
 	if err != nil {
 		return BeginResult{}, err
 	}
@@ -86,7 +135,7 @@ func (s *Service) Begin(
 		return s.soldResult(ctx, event, hold)
 	}
 	defer event.Room().CheckoutLatencies.Record(latencyStart)
-	p := purchase{Service: s, event: event, payments: s.Accounts.For(event), details: details}
+	p := purchase{Service: s, event: event, payments: s.Accounts.For(event), details: details, key: key}
 	p.result = BeginResult{Hold: hold, Expires: requestedAt.Add(hold.TimeLeft())}
 	p.request = client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: buyer, Hold: id,
 		Promo: hashPromoCode(details.PromoCode), Traits: details.Traits}
@@ -111,6 +160,7 @@ type purchase struct {
 	event    *eventcache.Event
 	payments Payments // of the event's account; may be nil
 	details  BuyerDetails
+	key      *holdfast.PersonKey   // stored for the details; nil if there is none yet
 	newQuote ordersummary.Bill     // what a new attempt would cost
 	request  client.PaymentRequest // the command that starts a new attempt
 	result   BeginResult           // updated by each step
@@ -198,7 +248,7 @@ func (p *purchase) prepareNewAttempt(ctx context.Context) (err error) {
 	}
 	// Encrypting the buyer's details also validates them. Do this first, so that invalid input does not cancel the
 	// payment attempt in progress.
-	p.request.Person, err = p.encryptDetails(ctx, p.event.Settings(), &p.result.Hold, p.details)
+	p.request.Person, err = p.encryptDetails(ctx, p.event.Settings(), &p.result.Hold, p.details, p.key)
 	if err != nil || p.result.Hold.State != holdfast.HoldPaying {
 		return err
 	}
@@ -273,6 +323,7 @@ var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun",
 func (s *Service) Status(
 	ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID,
 ) (PaymentStatus, time.Time, error) {
+	s.expectProviderCall(event, payment.PriorityFetch)
 	h, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)
 	if err != nil {
 		return PaymentStatus{}, s.Now(), err
@@ -294,7 +345,9 @@ func (s *Service) StatusOf(ctx context.Context, event *eventcache.Event, h holdf
 	case payments == nil:
 		return PaymentStatus{}, expires, ErrUnavailable
 	}
-	status, err := s.checkAttempt(ctx, payments, s.CurrentAttempt(event, h))
+	attempt := s.CurrentAttempt(event, h)
+	attempt.stored = new(payment.Ref(h.Payment))
+	status, err := s.checkAttempt(ctx, payments, attempt)
 	return status, expires, err
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
@@ -74,9 +75,8 @@ func (s *DirectPayments) GetOrCreate(ctx context.Context, a Attempt) (Form, erro
 			return Form{}, err
 		}
 	} else if s.worker.CallsAreScarce() {
-		ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
-		defer cancel()
-		_ = s.client.AttachPayment(ctx, ref)
+		attach := &command.AttachPayment{Hold: a.Hold, Attempt: a.Number, Payment: ref.Payment}
+		conn.Of(s.client).SendInBackground(a.Event, attach, optionalTimeout)
 	}
 	s.refs.Set(attemptKey{a.Hold, a.Number}, p.Ref, refsKeepFor)
 	return Form{ClientSecret: p.ClientSecret.Reveal(), Methods: p.Methods}, nil
@@ -158,7 +158,10 @@ func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (holdfast.Quote
 func (s *DirectPayments) findRef(ctx context.Context, a Attempt) (payment.Ref, holdfast.ClusterIdentity, error) {
 	key := attemptKey{a.Hold, a.Number}
 	ref, ok := s.refs.Get(key)
-	if !ok && s.worker.CallsAreScarce() {
+	if !ok && a.stored != nil {
+		ref = *a.stored
+		ok = ref != ""
+	} else if !ok && s.worker.CallsAreScarce() {
 		readCtx, cancel := context.WithTimeout(ctx, optionalTimeout)
 		h, err := s.client.GetHold(readCtx, a.Event, a.Hold)
 		cancel()

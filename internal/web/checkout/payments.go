@@ -94,6 +94,8 @@ type Attempt struct {
 	// quote has the settings needed to create the payment, such as the provider account. It is set only if this process
 	// has just read them from the shard. It is always nil in an attempt forwarded by another frontend.
 	quote *holdfast.Quote
+	// stored is the provider's id of the payment as this process has just read it from the shard, which may be empty, or nil.
+	stored *payment.Ref
 }
 
 // PaymentStatus is the result of checking an attempt.

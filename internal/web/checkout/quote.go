@@ -76,9 +76,10 @@ func (s *Service) EmailHash(organization string, address email.Address) holdfast
 
 // encryptDetails validates and encrypts the buyer's details. It returns nil if there is nothing to store: storing
 // personal data is not configured (s.Vault is nil), or the hold already has the same details. Skipping unchanged
-// details matters, because each encryption creates a new encryption key, and a hold can have only a few.
+// details matters, because each encryption creates a new encryption key, and a hold can have only a few. key is
+// one that is stored already, or nil.
 func (s *Service) encryptDetails(
-	ctx context.Context, e *view.Event, h *holdfast.Hold, details BuyerDetails,
+	ctx context.Context, e *view.Event, h *holdfast.Hold, details BuyerDetails, key *holdfast.PersonKey,
 ) ([]byte, error) {
 	answers, err := CheckAnswers(Questions(e, h.Seats), details.Answers)
 	switch {
@@ -109,6 +110,9 @@ func (s *Service) encryptDetails(
 			stored == p {
 			return nil, nil
 		}
+	}
+	if key != nil {
+		return s.Vault.EncryptWith(*key, p)
 	}
 	return s.Vault.Encrypt(ctx, e.ID, h.ID, p)
 }

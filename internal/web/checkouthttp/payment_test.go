@@ -190,6 +190,9 @@ func TestCheckoutRetriesWhileTheProviderIsDown(t *testing.T) {
 	})
 	b := webtest.NewBrowser(t)
 	h := b.Hold(s, webtest.BestSeats(2))
+	stranger := webtest.NewBrowser(t) // nor can another buyer who knows the hold's id
+	stranger.Hold(s, webtest.BestSeats(1))
+	stranger.RequestCheckout(s, h, webtest.AnnsDetails).WantError(403, "hold_not_yours")
 	must(t, money.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable}))
 	for range 10 {
 		b.RequestCheckout(s, h, webtest.AnnsDetails).WantError(503, "payment_unknown")

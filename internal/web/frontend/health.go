@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/reachability"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -71,20 +72,20 @@ const (
 	holdsCheckTimeout = 2 * time.Second        // longer than an election
 )
 
-// CheckHolds returns an error if a shard would refuse every hold from this frontend now. It asks each shard's leader,
-// over the connections that holds use.
+// CheckHolds returns an error if a shard would refuse every hold from this frontend now, or no checkout could store its
+// buyer. It asks each shard's leader and the key stores, over the connections that sales use.
 func (s *Server) CheckHolds() error {
 	h := &s.health
 	h.holdsMu.Lock()
 	defer h.holdsMu.Unlock()
 	if s.cfg.Now().Sub(h.holdsCheckedAt) >= holdsCheckMaxAge {
-		h.holdsErr = s.askLeaders()
+		h.holdsErr = s.askCluster()
 		h.holdsCheckedAt = s.cfg.Now()
 	}
 	return h.holdsErr
 }
 
-func (s *Server) askLeaders() error {
+func (s *Server) askCluster() error {
 	ctx, cancel := context.WithTimeout(s.ctx, holdsCheckTimeout)
 	defer cancel()
 	none := func(holdfast.ShardID) query.None { return query.None{} }
@@ -97,6 +98,9 @@ func (s *Server) askLeaders() error {
 	}
 	if err != nil {
 		return errors.New("the leader of a shard does not answer") // err has addresses, and this text is public
+	}
+	if s.cfg.Persons != nil && person.StoreOf(s.cfg.Client).CheckQuorum(ctx) != nil {
+		return errors.New("checkouts fail, because most voters do not answer")
 	}
 	return nil
 }

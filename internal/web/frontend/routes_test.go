@@ -81,6 +81,17 @@ func (w *cuttableConn) set(cut bool) {
 	}
 }
 
+func TestReadyzNeedsAQuorumOfTheKeyStores(t *testing.T) {
+	g := webtest.NewCluster(t, webtest.VenueSpec("evening"))
+	s := g.Serve(webtest.WithPersons)
+	b := webtest.NewBrowser(t)
+	b.Get(s, "/readyz").Want(200)
+	g.Shards.SetKeyStoreDown(0, true)
+	g.Clock.Advance(time.Second)
+	b.Get(s, "/readyz").Want(503)
+	b.Get(s, "/readyz?exclude=sales").Want(200)
+}
+
 // A frontend that loses its connection to the cluster reports that it is not ready, but only once the outage has lasted
 // longer than an election. It keeps serving cached data, and no request has to wait for the timeout of another.
 func TestReadyzWithoutTheCluster(t *testing.T) {

@@ -24,18 +24,19 @@ func (s *Service) newDashboard() *dashboard.Dashboard {
 		provider = store.Connector.Requirements()
 	}
 	return dashboard.New(dashboard.Config{
-		As:           s.operations.As,
-		Staff:        s.staff,
-		Brands:       s.cfg.Brands,
-		Locale:       s.cfg.Locale,
-		Log:          s.cfg.Log,
-		Budget:       s.cfg.Budget,
-		PublicURL:    s.cfg.PublicURL,
-		Secure:       s.cfg.UsesHTTPS,
-		Draining:     s.cfg.Draining,
-		TestMode:     s.cfg.TestMode,
-		AllowExample: s.cfg.AllowExample,
-		Provider:     provider,
+		As:             s.operations.As,
+		ReadEventAhead: s.operations.ReadEventAhead,
+		Staff:          s.staff,
+		Brands:         s.cfg.Brands,
+		Locale:         s.cfg.Locale,
+		Log:            s.cfg.Log,
+		Budget:         s.cfg.Budget,
+		PublicURL:      s.cfg.PublicURL,
+		Secure:         s.cfg.UsesHTTPS,
+		Draining:       s.cfg.Draining,
+		TestMode:       s.cfg.TestMode,
+		AllowExample:   s.cfg.AllowExample,
+		Provider:       provider,
 		Preview: func(w http.ResponseWriter, r *http.Request, e view.Event, image string) error {
 			return s.cfg.Preview(s.cfg.Server.NewRequest(w, r), e, image)
 		},

@@ -36,6 +36,7 @@ func (s *Service) holdersLink(r *server.Request, id holdfast.TicketID) (link tic
 	if !link.permanent && !s.cfg.Now().Before(until) {
 		return link, clustersecret.ErrLinkExpired
 	}
+	s.readPageAhead(r, transfer.Hold())
 	switch link.order, err = s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, id.Order); {
 	case errors.Is(err, holdfast.NotFound):
 		return link, s.lostOrder(r)

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
@@ -50,8 +51,32 @@ func (s *Service) withPurchase(next func(*server.Request, ticketLink) error) ser
 	}
 }
 
+// sharingReads wraps the handler of a page in a read scope.
+func sharingReads(next server.Handler) server.Handler {
+	return func(r *server.Request) error {
+		whole := r.Request
+		ctx, end := readscope.Begin(r.Context())
+		r.Request = whole.WithContext(ctx)
+		defer func() {
+			end()
+			r.Request = whole
+		}()
+		return next(r)
+	}
+}
+
+// readPageAhead begins the reads of a page of tickets that do not depend on the order: see readscope.Ahead. holder is the id under
+// which the personal data of the tickets' holder is stored.
+func (s *Service) readPageAhead(r *server.Request, holder holdfast.HoldID) {
+	ctx := r.Context()
+	event := r.Event
+	readscope.Ahead(ctx, func() { s.readPerson(ctx, event.Ref, holder) })
+	readscope.Ahead(ctx, func() { _, _ = s.cfg.Brands.Of(ctx, event.Spec().Organization) })
+}
+
 // readPurchase reads an order with its purchase, in one request. It checks no access.
 func (s *Service) readPurchase(r *server.Request, id holdfast.OrderID) (ticketLink, error) {
+	s.readPageAhead(r, id.Hold())
 	purchase, err := s.cfg.Client.GetPurchase(r.Context(), r.Event.Ref, id)
 	if err != nil {
 		return ticketLink{}, err

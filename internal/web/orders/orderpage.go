@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
@@ -34,6 +35,16 @@ func (s *Service) orderPage(r *server.Request, link ticketLink) error {
 	parts, err := s.partsOf(r, link)
 	if err != nil {
 		return err
+	}
+	ctx := r.Context()
+	for _, part := range parts {
+		date := part.request.Event
+		if part.order.InvoiceOpen {
+			readscope.Ahead(ctx, func() { _, _ = s.cfg.Client.OrderReceipts(ctx, date.Ref, part.order.ID) })
+		}
+		if part.order.State == holdfast.OrderUnpaid {
+			readscope.Ahead(ctx, func() { _, _, _ = s.cfg.Checkout.HoldOfUnpaidOrder(ctx, date, part.order) })
+		}
 	}
 	p := purchasePage{Service: s, request: r.NewPage(), link: link, parts: parts, buyer: s.holderOf(r, link)}
 	p.purchase.Purchase = *link.purchase

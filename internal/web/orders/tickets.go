@@ -195,9 +195,13 @@ func (s *Service) holderOf(r *server.Request, link ticketLink) person.Person {
 }
 
 // personOf returns the personal data that is stored under an id, or nothing if it cannot be read.
-func (s *Service) personOf(r *server.Request, id holdfast.HoldID) (p person.Person) {
+func (s *Service) personOf(r *server.Request, id holdfast.HoldID) person.Person {
+	return s.readPerson(r.Context(), r.Event.Ref, id)
+}
+
+func (s *Service) readPerson(ctx context.Context, event holdfast.EventRef, id holdfast.HoldID) (p person.Person) {
 	if s.cfg.Persons != nil && s.cfg.PaymentFrontends == nil {
-		p, _, _ = s.cfg.Persons.Lookup(r.Context(), person.StoreOf(s.cfg.Client), r.Event.Ref, id)
+		p, _, _ = s.cfg.Persons.Lookup(ctx, person.StoreOf(s.cfg.Client), event, id)
 	}
 	return p
 }

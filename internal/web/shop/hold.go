@@ -158,6 +158,9 @@ func (s *Service) sendClaim(r *server.Request, ref client.HoldRef, claim client.
 	if ref.Hold.IsZero() {
 		hold, err = s.cfg.Client.Hold(r.Context(), client.HoldRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event,
 			Buyer: ref.Buyer, ByIndex: claim, Code: code, Network: network})
+		if err == nil {
+			s.cfg.Checkout.ExpectCheckout(&hold)
+		}
 	} else {
 		hold, err = s.cfg.Checkout.Swap(r.Context(), ref, claim, code, network)
 	}
@@ -293,12 +296,6 @@ func (body *CreateHoldRequest) allocation(event *eventcache.Event) (holdfast.All
 func (s *Service) writeNewSeats(r *server.Request, status int, hold holdfast.Hold) error {
 	event := r.Event.Settings()
 	spec := r.Event.Spec()
-	if len(spec.Prices.Steps) > 0 && spec.PriceTypes() > 1 { // the tier's prices may not be those of these tickets
-		if read, err := s.cfg.Client.GetHold(r.Context(), r.Event.Ref, hold.ID); err == nil &&
-			slices.Equal(read.Seats, hold.Seats) {
-			hold.TypePrices = read.TypePrices
-		}
-	}
 	out := s.newHoldResponse(event, hold)
 	if len(hold.Tickets) == 0 { // each seat costs just the price of its tier
 		for _, seat := range hold.Seats {
