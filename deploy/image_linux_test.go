@@ -65,7 +65,7 @@ func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes s
 		mounts[v.MountPath] = folders[v.Name]
 		run(m.T, "chgrp", "-R", fmt.Sprint(*pod.SecurityContext.FSGroup), folders[v.Name])
 	}
-	variables := []string{"$(POD)", name, "$(NAMESPACE)", "tickets"}
+	variables := []string{"$(POD)", name, "$(NAMESPACE)", "tickets", "$(ZONE)", "zone-" + name}
 	for _, from := range pod.Containers[0].EnvFrom {
 		files, err := os.ReadDir(volumes + "/" + from.SecretRef.Name)
 		must(m.T, err)

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -133,6 +134,20 @@ frontend:
 		"node.affinity.nodeAfinity.a=b", "frontend.tolerations=all", "backup.nodeSelector.ssd=true"} {
 		if _, err := try("helm", "template", "helm/holdfast", "--set", wrong); err == nil {
 			t.Errorf("%s was accepted", wrong)
+		}
+	}
+}
+
+func TestHelmPassesTheZonesAndChecksTheVolume(t *testing.T) {
+	args := []string{"helm", "template", "shop", "helm/holdfast", "--set", "node.leaderZones={a,b}", "--set", "node.shards=4"}
+	if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err == nil || !strings.Contains(string(out), "node.storage") {
+		t.Errorf("five archives of 4 GiB on a volume of 20: %v, %s", err, out)
+	}
+	manifests := run(t, append(args, "--set", "node.archiveMiB=2048")...)
+	check(t, manifests)
+	for _, want := range []string{"--zone=$(ZONE)", "--leader-zones=a,b", "--archive-mib=2048"} {
+		if !strings.Contains(manifests, want) {
+			t.Errorf("the nodes lack %s", want)
 		}
 	}
 }

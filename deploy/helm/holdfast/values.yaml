@@ -8,6 +8,8 @@ node:
   replicas: 3 # after a change, run "holdfast cluster members add" or "remove"
   shards: 1 # initial number of shards; never change it afterwards
   ordersPerSecond: 0 # 0: derived from the frontends' payment rate limits
+  leaderZones: [] # the zones near the frontends, such as [eu-west-1a, eu-west-1b]; needs Kubernetes 1.35
+  archiveMiB: 4096 # for each shard and for the directory
   storage: 20Gi
   storageClass: ""
   # No CPU limit: a throttled leader misses its heartbeats.

@@ -176,6 +176,8 @@ spec:
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            # Kubernetes 1.35 and later copy this label from the machine. Without it the zone is empty.
+            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: identity, mountPath: /identity, readOnly: true}
@@ -251,6 +253,8 @@ spec:
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            # Kubernetes 1.35 and later copy this label from the machine. Without it the zone is empty.
+            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           # No probe needs a leader. Otherwise an election would restart pods, or take the waiting room offline.
           livenessProbe:
@@ -339,6 +343,8 @@ spec:
             - --peers=holdfast-node-2.holdfast-node.$(NAMESPACE).svc.cluster.local:7300
             - --bootstrap-expect=3
             - --auto-replace
+            - --zone=$(ZONE)
+            - --archive-mib=4096
             - --shards=1
             - --orders-per-second=0
           ports:
@@ -349,6 +355,8 @@ spec:
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            # Kubernetes 1.35 and later copy this label from the machine. Without it the zone is empty.
+            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           # No probe needs a leader. Otherwise an election would restart pods, or take the waiting room offline.
           livenessProbe:

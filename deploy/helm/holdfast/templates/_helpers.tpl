@@ -51,6 +51,8 @@ affinity: {{ toJson (.affinity | default dict) }}
 env:
   - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
   - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+  # Kubernetes 1.35 and later copy this label from the machine. Without it the zone is empty.
+  - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
 securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
 {{- end }}
 

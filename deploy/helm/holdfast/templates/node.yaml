@@ -1,4 +1,8 @@
 {{- $labels := include "holdfast.labels" (list . "node") -}}
+{{- $archivesMiB := mul (add1 .Values.node.shards) .Values.node.archiveMiB -}}
+{{- if and (regexMatch "^[0-9]+Gi$" .Values.node.storage) (ge $archivesMiB (mul (trimSuffix "Gi" .Values.node.storage) 1024)) -}}
+{{- fail (printf "node.storage is too small for %d MiB of archives: raise it, or lower node.archiveMiB" $archivesMiB) -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -38,6 +42,11 @@ spec:
             {{- include "holdfast.nodes" (list . "peers" 7300) | trim | nindent 12 }}
             - --bootstrap-expect={{ .Values.node.replicas | int }}
             - --auto-replace
+            - --zone=$(ZONE)
+            {{- with .Values.node.leaderZones }}
+            - --leader-zones={{ join "," . }}
+            {{- end }}
+            - --archive-mib={{ .Values.node.archiveMiB | int }}
             - --shards={{ .Values.node.shards | int }}
             - --orders-per-second={{ .Values.node.ordersPerSecond | int }}
             {{- range .Values.node.extraArgs }}
