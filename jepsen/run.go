@@ -38,6 +38,7 @@ type runOptions struct {
 	binary          string
 	failFast        bool
 	limitGaps       bool
+	farNode         time.Duration
 	format          string
 }
 
@@ -70,6 +71,8 @@ func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	set.BoolVar(&o.limitGaps, "limit-gaps", false, fmt.Sprintf(
 		"on an idle machine: fail if a shard takes no writes for %v in a fault of one node or link, or for %v after any fault",
 		history.SingleFaultGapMax, history.RecoveryGapMax))
+	set.DurationVar(&o.farNode, "far-node", 0,
+		"round trip between the last node and all others, with jitter and 1 % loss; the others are in the leader zones")
 	set.BoolVar(&o.failFast, "fail-fast", false, "stop after the first round with a violation")
 	set.StringVar(&o.format, "o", "text", "text or json")
 	rest, err := parseFlags(set, args, stderr)

@@ -68,6 +68,7 @@ func (r *runner) runCluster(ctx context.Context, loadTime time.Duration) (_ time
 		CrashFS:         r.crashfs,
 		SnapshotEntries: r.options.snapshotEntries,
 		LogStore:        r.options.logStore,
+		FarNode:         r.options.farNode,
 		Binary:          r.binary,
 		Logger:          r.log,
 	})
@@ -80,6 +81,13 @@ func (r *runner) runCluster(ctx context.Context, loadTime time.Duration) (_ time
 		}
 	}
 	c.target = &nemesis.Target{Cluster: c.cluster, Shop: c.shop, DamagedArchives: map[int]bool{}}
+	if c.shop != nil {
+		buyer := &workload.Env{Client: c.cluster.Client(), Shop: c.workloadShop(), Seed: c.options.seed}
+		c.target.Buy = func() error { // only exclusive faults call it
+			buyer.Round++
+			return workload.BuyOne(ctx, buyer)
+		}
+	}
 	r.prepareFaults(c.target)
 	healthy := true
 	if len(r.firstWorkloads) > 0 {

@@ -259,6 +259,9 @@ func (r *runner) finish() {
 	if r.options.limitGaps {
 		r.result.Command += " --limit-gaps"
 	}
+	if r.options.farNode > 0 {
+		r.result.Command += " --far-node " + r.options.farNode.String()
+	}
 	if r.options.logStore != "" {
 		r.result.Command += " --log-store " + r.options.logStore
 	}

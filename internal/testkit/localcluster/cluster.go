@@ -164,7 +164,7 @@ func (c *Cluster) nodeArgs(i int) ([]string, error) {
 		"--peers", strings.Join(peers, ","),
 		"--bootstrap-expect", strconv.Itoa(expect),
 		"--log-level", "warn",
-	}, certificate, c.cfg.Flags), err
+	}, certificate, c.cfg.Flags, machine.Flags), err
 }
 
 func (c *Cluster) newProcess(name string, machine Machine, args []string) *Process {

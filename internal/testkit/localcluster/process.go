@@ -41,6 +41,7 @@ type Machine struct {
 	AdminAddress  string   // listen address for metrics and profiles; may be empty
 	Prefix        []string // a command that runs the program, such as "ip netns exec n1"
 	Env           []string // added to the environment
+	Flags         []string // of this node alone
 }
 
 // run is one operating system process. Process.mu guards its flags.

@@ -44,8 +44,10 @@ type Config struct {
 	SnapshotEntries int
 	// LogStore is passed to each node as --log-store. Empty uses holdfast's default.
 	LogStore string
-	Binary   string // path of the holdfast binary; see Build
-	Logger   *slog.Logger
+	// FarNode, if not 0, is the round trip between the last node and everything else. The others are in the leader zones.
+	FarNode time.Duration
+	Binary  string // path of the holdfast binary; see Build
+	Logger  *slog.Logger
 }
 
 // Cluster is a running cluster. It is safe for concurrent use.
@@ -127,13 +129,31 @@ func (cfg Config) nodeFlags() []string {
 	return flags
 }
 
+// zoneFlags gives each machine a zone of its own.
+func (cfg Config) zoneFlags(i, far int) []string {
+	var near []string
+	for j := range cfg.machines() {
+		if j != far {
+			near = append(near, fmt.Sprint("zone-", j+1))
+		}
+	}
+	return []string{"--zone", fmt.Sprint("zone-", i+1), "--leader-zones", strings.Join(near, ",")}
+}
+
 // createMachines creates the network, and tells every node how to reach the others.
 func (c *Cluster) createMachines() (_ []localcluster.Machine, err error) {
 	machines := make([]localcluster.Machine, c.cfg.machines())
 	if c.network, err = newNetwork(c.cfg.Namespaces, machines); err != nil {
 		return nil, err
 	}
+	far := c.cfg.Members - 1
+	if c.cfg.FarNode > 0 {
+		c.network.moveAway(far, c.cfg.FarNode)
+	}
 	for i := range machines {
+		if c.cfg.FarNode > 0 {
+			machines[i].Flags = c.cfg.zoneFlags(i, far)
+		}
 		machines[i].Dir = c.DataDir(i)
 		machines[i].Env = []string{testhooks.FolderEnvVar + "=" + c.hooksFolder(i)}
 		if err := testhooks.SetRoutes(c.hooksFolder(i), c.network.routes(i)); err != nil {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"time"
 
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
@@ -132,6 +133,16 @@ func (n *network) routes(member int) testhooks.Routes {
 		}
 	}
 	return r
+}
+
+// moveAway gives all links of a node a round trip, some jitter and packet loss, which no fault or healing takes away. Call it
+// before the nodes start.
+func (n *network) moveAway(member int, roundTrip time.Duration) {
+	for pair, d := range n.directions {
+		if pair[0] == member || pair[1] == member {
+			d.base = Link{Delay: roundTrip / 2, Jitter: roundTrip / 10, LossPercent: 1}
+		}
+	}
 }
 
 func (n *network) set(from, to int, l Link) error {

@@ -89,6 +89,25 @@ func (c *Cluster) AddSpare() error {
 	return errors.Join(c.startAsNew(c.spare()), c.changeMembers("add", localcluster.NodeName(c.spare())))
 }
 
+// StartLearner starts the spare machine, and waits until it is a learner that has caught up.
+func (c *Cluster) StartLearner() error {
+	if err := c.startAsNew(c.spare()); err != nil {
+		return err
+	}
+	for deadline := time.Now().Add(cliTimeout); time.Now().Before(deadline); time.Sleep(pollInterval) {
+		if s, _ := c.status(c.spare()); s.GetReady() {
+			return nil
+		}
+	}
+	return fmt.Errorf("the spare machine is no learner after %v", cliTimeout)
+}
+
+// KillSpare kills the spare machine's process.
+func (c *Cluster) KillSpare() { c.Kill(c.spare()) }
+
+// StartSpare starts it again.
+func (c *Cluster) StartSpare() error { return c.Start(c.spare()) }
+
 // RemoveSpare removes the spare machine from the cluster and deletes its data.
 func (c *Cluster) RemoveSpare() error {
 	err := c.changeMembers("remove", c.spareID())

@@ -31,6 +31,8 @@ const (
 // A direction describes the traffic from one machine to another, with the faults that currently affect it. All
 // connections between the two machines share it.
 type direction struct {
+	base Link // its delay is added to that of link; constant while there is traffic
+
 	mu      sync.Mutex
 	link    Link
 	changed chan struct{} // closed when link changes
@@ -196,7 +198,7 @@ func (p *proxy) forward(ctx context.Context, from io.Reader, to io.Writer, d *di
 		n, err := from.Read(buffer)
 		if n > 0 {
 			link, _ := d.current()
-			one := chunk{buffer[:n], time.Now().Add(link.delay())}
+			one := chunk{buffer[:n], time.Now().Add(d.base.delay() + link.delay())}
 			if link.BytesPerSec > 0 {
 				free = later(free, time.Now()).Add(time.Duration(n) * time.Second / time.Duration(link.BytesPerSec))
 				one.due = later(one.due, free)

@@ -3,6 +3,7 @@
 package nemesis
 
 import (
+	"errors"
 	"math/rand/v2"
 
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
@@ -31,6 +32,45 @@ var maintenanceFaults = []Fault{
 			target.Cluster.Kill(i)
 			return func() error { return target.Cluster.ReplaceSpareWithMember(i) }, target.Cluster.ReplaceMemberWithSpare(
 				i)
+		},
+	},
+	{
+		Name:        "learner-lost",
+		Description: "a spare learner and a voter are killed, and a ticket must be sold",
+		Exclusive:   true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			c := target.Cluster
+			i := target.randomMember(r)
+			heal := func() error { return errors.Join(c.Start(i), c.StartSpare(), c.RemoveSpare()) }
+			if err := c.StartLearner(); err != nil {
+				return heal, err
+			}
+			c.KillSpare()
+			c.Kill(i)
+			return heal, target.buy()
+		},
+	},
+	{
+		Name:        "replacement-lost",
+		Description: "a node is replaced, the others restart, the new one is killed, and a ticket must be sold after each step",
+		Exclusive:   true,
+		LosesData:   true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			c := target.Cluster
+			i := target.randomMember(r)
+			heal := func() error { return errors.Join(c.StartSpare(), c.ReplaceSpareWithMember(i)) }
+			c.Kill(i)
+			if err := errors.Join(c.ReplaceMemberWithSpare(i), target.buy()); err != nil {
+				return heal, err
+			}
+			for _, other := range target.others(i) {
+				c.Kill(other)
+				if err := errors.Join(c.Start(other), target.buy()); err != nil {
+					return heal, err
+				}
+			}
+			c.KillSpare()
+			return heal, target.buy()
 		},
 	},
 	{
@@ -63,6 +103,14 @@ var maintenanceFaults = []Fault{
 			return noHeal, target.Cluster.Backup()
 		},
 	},
+}
+
+// buy does nothing in a run without frontends.
+func (target *Target) buy() error {
+	if target.Buy == nil {
+		return nil
+	}
+	return target.Buy()
 }
 
 // cliCommand returns a function that runs the holdfast CLI against the cluster with the given arguments.

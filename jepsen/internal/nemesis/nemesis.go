@@ -55,6 +55,8 @@ func (f Fault) IsOutage() bool {
 type Target struct {
 	Cluster *cluster.Cluster
 	Shop    *cluster.Shop // nil if no workload needs frontends
+	// Buy makes one whole purchase at a frontend, with retries. It is nil if Shop is.
+	Buy func() error
 	// DamagedArchives is the set of nodes whose archives a fault has damaged. For these nodes, "holdfast archive
 	// verify" is allowed to fail.
 	DamagedArchives map[int]bool

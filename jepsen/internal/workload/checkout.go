@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
@@ -176,4 +177,26 @@ func (v *visit) confirm(hold visitor.Hold) bool {
 		v.record.Sold = true
 	}
 	return c.State != visitor.PaymentDeclined
+}
+
+// BuyOne opens an event, and buys one of its tickets with a card. It retries for half a minute. e needs Client and Shop, and a Round
+// that no earlier call has had.
+func BuyOne(ctx context.Context, e *Env) error {
+	const patience = 30 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, 2*patience)
+	defer cancel()
+	load, err := openEvent(ctx, e, "one-ticket", eventspec.Spec{
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: e.Shop.Account},
+		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(1)}},
+	})
+	if err == nil {
+		v := visitor.New(visitor.Config{Frontends: e.Shop.Frontends, Event: load.event.Name, Patience: patience,
+			Address: visitor.NumberedAddress(e.Round)})
+		_, err = v.Buy(ctx, visitor.Purchase{Seats: visitor.SeatSelection{Best: &visitor.Best{Count: 1}},
+			Buyer: visitor.NumberedBuyer(e.Round), Provider: e.Shop.Provider})
+	}
+	if err != nil {
+		return fmt.Errorf("no ticket could be bought: %w", err)
+	}
+	return nil
 }
