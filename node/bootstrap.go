@@ -87,7 +87,7 @@ func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 		return step
 	}
 	if self.BootstrapExpect == 0 {
-		return bootstrapStep{WaitReason: "for a peer that belongs to a cluster"}
+		return bootstrapStep{WaitReason: "for an answer of a cluster's node; its peers are " + strings.Join(self.ConfiguredPeers, ", ")}
 	}
 	for _, peer := range all[1:] {
 		switch {
@@ -135,7 +135,7 @@ func findCluster(self transport.PeerInfo, others []transport.Peer) (step bootstr
 			continue
 		case peer.Shards != self.Shards:
 			return bootstrapStep{
-				WaitReason: fmt.Sprintf("to be started with %d shards, as %s", peer.Shards, peer.Address),
+				WaitReason: fmt.Sprintf("to be started with --shards %d, like the node at %s", peer.Shards, peer.Address),
 			}, true
 		case step.Cluster != "" && step.Cluster != peer.Cluster:
 			return bootstrapStep{

@@ -72,7 +72,7 @@ func TestAMemberWithoutClusterWaits(t *testing.T) {
 		"one has other peers":     {func(all []transport.Peer) { all[1].ConfiguredPeers = []string{"a:1", "b:1", "d:1"} }, "for b:1 to be started with the same"},
 		"one has other shards":    {func(all []transport.Peer) { all[1].Shards = 3 }, "for b:1 to be started with the same"},
 		"one only joins":          {func(all []transport.Peer) { all[1].BootstrapExpect = 0 }, "for b:1 to be started with the same"},
-		"it only joins":           {func(all []transport.Peer) { all[0].BootstrapExpect = 0 }, "for a peer that belongs to a cluster"},
+		"it only joins":           {func(all []transport.Peer) { all[0].BootstrapExpect = 0 }, "for an answer of a cluster's node"},
 		"two are the same":        {func(all []transport.Peer) { all[2].ID = all[1].ID }, "for the peers to be different nodes"},
 		"two clusters": {func(all []transport.Peer) {
 			all[1].Cluster = "hf-1"
@@ -81,7 +81,7 @@ func TestAMemberWithoutClusterWaits(t *testing.T) {
 		"a cluster of other shards": {func(all []transport.Peer) {
 			all[1].Cluster = "hf-1"
 			all[1].Shards = 7
-		}, "to be started with 7 shards"},
+		}, "to be started with --shards 7"},
 	} {
 		all := peerInfos(3)
 		c.change(all)

@@ -109,8 +109,8 @@ type leaderTaskState struct {
 	servingSince      time.Duration // Clock.Monotonic when this node began serving as leader, or 0
 	lastTransferAt    time.Duration // Clock.Monotonic at the last attempt to transfer leadership; 0: none
 	waitingRooms      waitingRoomState
-	nextTimeZoneCheck time.Duration               // Clock.Monotonic at which applyTimeZoneChanges runs again
-	removedAt         map[raft.ServerID]time.Time // when this node removed each former member
+	nextTimeZoneCheck time.Duration            // Clock.Monotonic at which applyTimeZoneChanges runs again
+	missingSince      map[string]time.Duration // by id: since when addLearners has seen a node that is no member
 }
 
 // waitingRoomState is the leader's in-memory state for admitting visitors from waiting rooms. It is discarded when

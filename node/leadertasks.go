@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -46,6 +47,7 @@ func (g *group) runLeaderTasks(ctx context.Context) {
 		g.resumeLeadership()
 		if !g.proposer.isServing() {
 			g.tasks.servingSince = 0
+			g.tasks.missingSince = nil
 			g.tasks.waitingRooms = waitingRoomState{}
 			continue
 		}
@@ -84,19 +86,24 @@ func (g *group) restartIfTransferStuck() {
 func (g *group) addLearners(ctx context.Context) {
 	servers := g.servers()
 	own := g.storage.Identity()
+	now := g.clock.Monotonic()
+	missedBefore := g.tasks.missingSince
+	g.tasks.missingSince = map[string]time.Duration{}
+	var candidates []transport.Peer
 	for _, peer := range g.peers.Others() {
 		isMember := slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.ID) == peer.ID })
-		// Skip a recently removed member. If it died just before its removal, it still looks reachable for four more
-		// poll intervals, and would be added again.
-		if justRemoved := time.Since(g.tasks.removedAt[raft.ServerID(peer.ID)]) < 8*g.timing.PeerPoll; justRemoved {
+		isOfCluster := peer.Cluster == own.Cluster && peer.RestoreEpoch == own.RestoreEpoch && !peer.LeftCluster
+		if isMember || !isOfCluster || !peer.Reachable(g.timing.PeerPoll) || len(servers) == 0 {
 			continue
 		}
-		if isMember || !peer.Reachable(g.timing.PeerPoll) || peer.Cluster != own.Cluster ||
-			peer.RestoreEpoch != own.RestoreEpoch ||
-			peer.LeftCluster ||
-			len(servers) == 0 {
-			continue
+		since := cmp.Or(missedBefore[peer.ID], now)
+		g.tasks.missingSince[peer.ID] = since
+		// A member that died just before its removal still looks reachable, here or on the next leader. But it answers no more.
+		if peer.SinceAnswer < now-since {
+			candidates = append(candidates, peer)
 		}
+	}
+	for _, peer := range candidates {
 		g.log.Info("adding a node as a learner", "shard", uint32(g.shard), "peer", peer.ID, "address", peer.Address)
 		// Append the node's id to its address, because Raft requires unique addresses. If the new node replaces an old
 		// one, the old one may still be a member with the same address.

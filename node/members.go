@@ -90,10 +90,6 @@ func (g *group) changeMember(ctx context.Context, c changeRequest) error {
 	case Demote:
 		return g.awaitChange(ctx, g.raft.DemoteVoter(server.ID, index, 0))
 	}
-	if g.tasks.removedAt == nil {
-		g.tasks.removedAt = map[raft.ServerID]time.Time{}
-	}
-	g.tasks.removedAt[server.ID] = time.Now()
 	return g.awaitChange(ctx, g.raft.RemoveServer(server.ID, index, 0))
 }
 

@@ -432,6 +432,22 @@ func TestVotersChangeOnlyWhenTheKeysHaveMoved(t *testing.T) {
 	})
 }
 
+func TestADeadMemberStaysRemovedUnderANewLeader(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		c.join(3, testcluster.Name(3))
+		c.await("the new node is ready", func() bool { return c.Nodes[3].Ready() })
+		time.Sleep(5 * time.Second)
+		dead := c.Nodes[3].ID()
+		c.Kill(3)
+		c.change(node.Remove, dead)
+		c.Nodes[c.awaitLeader(1)].Drain(true)
+		time.Sleep(10 * time.Second)
+		if learners := c.Nodes[c.awaitLeader(1)].Status().Shards[1].Learners; len(learners) > 0 {
+			t.Errorf("the shard has the learners %v, want none", learners)
+		}
+	})
+}
+
 func TestLeadersStayInTheLeaderZones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newNodes(t, 5, node.Config{Shards: 3, LeaderZones: []string{"a", "b"}})

@@ -101,7 +101,10 @@ func (n *Node) WaitReason() string {
 		return "for an operator, because its disk has failed"
 	}
 	for _, s := range n.shards() {
-		if format := s.currentGroup().waitReason(); format != "" {
+		format := s.currentGroup().waitReason()
+		if format != "" && n.storage.Identity().LeftCluster {
+			return "to be stopped, because it was removed from the cluster"
+		} else if format != "" {
 			return fmt.Sprintf(format, s.id)
 		}
 	}

@@ -211,7 +211,7 @@ func TestANodeSaysWhatItWaitsFor(t *testing.T) {
 		s.Kill(0)
 		later := s.AddMachine()
 		must(t, s.Start(later))
-		expect(later, "for a")
+		expect(later, "for an answer")
 	})
 }
 

@@ -47,7 +47,7 @@ func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 }
 
 // CheckRoomForShard returns an error of kind holdfast.Invalid if a member could run out of disk space, open files or memory
-// with one more shard. It skips members that do not answer.
+// with one more shard. It skips members that are known to be down, for which AddShard waits.
 func (c *Client) CheckRoomForShard(ctx context.Context) error {
 	const op = "add shard"
 	members, err := c.conn().Members(ctx)
@@ -60,7 +60,7 @@ func (c *Client) CheckRoomForShard(ctx context.Context) error {
 		}
 		status, err := c.Status(ctx, m.GetClientAddress())
 		if err != nil {
-			return err
+			return &holdfast.Error{Kind: holdfast.Unavailable, Op: op, Message: m.GetName() + " does not answer; nothing was changed", Err: err}
 		}
 		if reason := status.GetNoRoomForShard(); reason != "" {
 			return conn.WithOp(op, conn.Invalid("shards", "%s has no room for another shard, so nothing was changed: %s", m.GetName(), reason))

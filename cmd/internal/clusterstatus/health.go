@@ -65,6 +65,10 @@ func NewHealth(s Status) Health {
 		} else if !m.Ready {
 			problem("%s is not ready", name)
 		}
+		leadsItsZone := func(other nodeOutput) bool { return other.InLeaderZone && other.Zone == m.Zone }
+		if !m.InLeaderZone && slices.ContainsFunc(s.Nodes, leadsItsZone) {
+			problem("%s has other --leader-zones than another node of zone %s", name, m.Zone)
+		}
 		if m.DiskLow {
 			problem("%s is low on disk space", name)
 		}

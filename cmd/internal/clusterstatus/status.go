@@ -31,6 +31,8 @@ type memberStatus struct {
 	err     error
 }
 
+func (m memberStatus) hasJoined() bool { return m.Status.GetCluster() != "" }
+
 // Survey asks the endpoints, and all nodes that they know of, for their status. It needs no leader.
 func Survey(ctx context.Context, c *client.Client, endpoints []string) []memberStatus {
 	ctx, cancel := context.WithTimeout(ctx, 2*statusTimeout)
@@ -191,7 +193,7 @@ func New(members []memberStatus) Status {
 	for _, m := range members {
 		one := nodeOutput{ID: m.id, Name: m.name, ClientAddress: m.address}
 		if s := m.Status; s != nil {
-			out.Cluster = s.GetCluster()
+			out.Cluster = cmp.Or(s.GetCluster(), out.Cluster)
 			one.Reachable = true
 			one.Ready = s.GetReady()
 			one.Waits = s.GetWaiting()
@@ -220,6 +222,9 @@ func New(members []memberStatus) Status {
 			}
 		}
 		out.Nodes = append(out.Nodes, one)
+		if m.Status.GetCluster() == "" && slices.ContainsFunc(members, memberStatus.hasJoined) {
+			continue // its shards are only those of its flags
+		}
 		for _, s := range m.Status.GetShards() {
 			out.addReplica(m, s)
 		}

@@ -114,8 +114,23 @@ func TestVotersThatClientsCannotReachCountAsFailed(t *testing.T) {
 	}
 }
 
+func TestNodesOfOneZoneMustAgreeOnTheLeaderZones(t *testing.T) {
+	members := threeMembers()
+	for _, m := range members[0].Status.Members {
+		m.Zone = "a"
+		m.InLeaderZone = m.Name != "n3"
+	}
+	const want = "n3 has other --leader-zones than another node of zone a"
+	if got := NewHealth(New(mergeMembers(members))).Problems; len(got) != 2 || got[0] != want {
+		t.Errorf("the problems are %q, want %q and the loss of the zone", got, want)
+	}
+}
+
+// The node has not joined, and was started with one shard too many.
 func TestHealthSaysWhatANodeWaitsFor(t *testing.T) {
 	members := threeMembers()
+	members[0].Status.Cluster = ""
+	members[0].Status.Shards = append(members[0].Status.Shards, &api.ShardStatus{Shard: 2})
 	members[0].Status.Ready = false
 	members[0].Status.Waiting = "for a leader"
 	want := []string{"n1 is not ready: it waits for a leader"}

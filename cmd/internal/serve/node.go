@@ -179,7 +179,7 @@ func (a *app) runNode(ctx context.Context, f *nodeFlags, self *identity.Identity
 	}
 	f.CheckShards = func(shards int) error {
 		need := f.resourceNeed(shards)
-		need.Conns = conns
+		need.Conns = need.ConnsDefault // not conns, which grows with the limit
 		_, err := f.monitoring.limits.Fit(need, f.Logger)
 		if tooLow, ok := errors.AsType[*holdfast.Error](err); ok {
 			return errors.New(tooLow.Message) // without the words about starting

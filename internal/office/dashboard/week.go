@@ -156,7 +156,7 @@ func (req *request) readWeek(user holdfast.User) (w week, dates []listedDate, er
 		}
 	}
 	readAttendance := func() error {
-		for i, card := range w.Tonight { // one at a time, because each uses the organization's budget of searches
+		for i, card := range w.Tonight { // in turn: a dozen at once would exceed the budget of searches
 			if attendance, err := organizer.GetAttendance.Call(req.Context(), caller, card.Page.eventRef()); err == nil {
 				w.Tonight[i].Attendance = &attendance
 			}

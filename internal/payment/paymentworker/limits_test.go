@@ -175,6 +175,22 @@ func TestAFullQueueForPermitsRefusesOnlyItsClass(t *testing.T) {
 	})
 }
 
+func TestCallsThatNeverComeTakeNothingFromTheFallback(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limiter := workerOn(t, &longAccount{}).limiter
+		defer limiter.Close()
+		for range 100 {
+			limiter.Expect(payment.PriorityCreate)
+			time.Sleep(fallbackInterval)
+		}
+		time.Sleep(fallbackInterval)
+		began := time.Now()
+		if err := limiter.Wait(t.Context(), payment.PriorityCreate); err != nil || time.Since(began) > 0 {
+			t.Errorf("a real call has waited %v: %v", time.Since(began), err)
+		}
+	})
+}
+
 func TestManySalesEndAPeriodOfSharedChecks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var checks SharedChecks

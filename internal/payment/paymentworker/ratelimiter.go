@@ -174,7 +174,7 @@ func (limiter *RateLimiter) run() {
 		var permits payment.Permits
 		copy(permits[:], grant.Permits)
 		if err != nil {
-			permits = limiter.takeFromFallback(waiting, exceeded)
+			permits = limiter.takeFromFallback(exceeded)
 			grant.RetryAfter = fallbackInterval
 		} else if grant.PaymentsPerMinute > 0 {
 			limiter.paymentsPerMinute.Store(grant.PaymentsPerMinute)
@@ -225,7 +225,14 @@ func (limiter *RateLimiter) countWaiting() (want, expected payment.Permits, exce
 }
 
 // takeFromFallback takes permits from the small local budget that is used while the cluster cannot hand out any.
-func (limiter *RateLimiter) takeFromFallback(want payment.Permits, exceeded payment.Exceeded) payment.Permits {
+// It takes none for a call that is only expected.
+func (limiter *RateLimiter) takeFromFallback(exceeded payment.Exceeded) payment.Permits {
+	var want payment.Permits
+	limiter.mu.Lock()
+	for class, callers := range limiter.waiting {
+		want[class] = uint32(len(callers))
+	}
+	limiter.mu.Unlock()
 	now := time.Now()
 	limiter.fallback.Refill(now.Sub(limiter.fallbackRefilledAt))
 	limiter.fallbackRefilledAt = now

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -74,6 +75,50 @@ func TestDamagedKeyFileIsRefused(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The other node gets keys faster than this one copies them, as in a sale with a large store.
+func TestAStoreIsSyncedAfterOnePassOverTheBuckets(t *testing.T) {
+	withIdleStore(t, func(t *testing.T, s *Store) {
+		go s.Run(t.Context())
+		other := &Store{index: newKeyIndex()}
+		voters := []string{"n1", "n2"}
+		dial := func() (net.Conn, error) {
+			near, far := net.Pipe()
+			go other.ServeSync(far)
+			return near, nil
+		}
+		cluster := Cluster{Self: "n1", Voters: voters, Others: []Member{{ID: "n2", Voters: voters[1:], Dial: dial}}}
+		passes := map[string]*pass{}
+		added := 0
+		round := func() {
+			for range syncBatchRecords * 5 / 4 {
+				other.index.add(new(personKey(added)), 1)
+				added++
+			}
+			if more := s.syncRound(t.Context(), cluster, passes); !more {
+				t.Fatal("the store has caught up")
+			}
+		}
+		for range 3 {
+			round()
+		}
+		if s.SyncedUnder() != nil {
+			t.Error("it has counted a node that knows other voters")
+		}
+		cluster.Others[0].Voters = voters
+		before := added
+		for rounds := 0; s.SyncedUnder() == nil; rounds++ {
+			if round(); rounds == 30 {
+				t.Fatal("it is never synced")
+			}
+		}
+		for i := range before {
+			if _, err := s.Get(personKey(i).Hold, personKey(i).Salt); err != nil {
+				t.Fatalf("it is synced without key %d: %v", i, err)
+			}
+		}
+	})
 }
 
 // A key store that is too large to send to another node in one batch must still be copied completely.

@@ -2,6 +2,7 @@ package personkeys
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -50,7 +51,7 @@ type Member struct {
 // RunSync copies encryption keys and erasures from the other nodes until ctx is cancelled. It looks at the cluster at each
 // interval. While all nodes have the same records and the voters stay, it syncs only at every intervalsPerSync-th look.
 func (s *Store) RunSync(ctx context.Context, interval time.Duration, look func() Cluster) {
-	from := map[string]uint16{} // by node id: the bucket at which the next request starts
+	passes := map[string]*pass{} // by node id
 	skips := 0
 	for pause := syncPause; timing.Sleep(ctx, pause); {
 		pause = timing.UntilTick(interval)
@@ -62,16 +63,24 @@ func (s *Store) RunSync(ctx context.Context, interval time.Duration, look func()
 			continue
 		}
 		skips = intervalsPerSync - 1
-		if more := s.syncRound(ctx, cluster, from); more {
+		if more := s.syncRound(ctx, cluster, passes); more {
 			pause = syncPause
 			skips = 0
 		}
 	}
 }
 
+// A pass goes through the buckets of one node. During a sale some bucket of a large store always differs, so a node may never have
+// all of another's records at once. But after a whole pass it has all that were there when the pass began.
+type pass struct {
+	next    uint16   // the bucket at which the next request starts
+	voters  []string // as the other node knew them during the pass
+	buckets int      // that the pass has covered
+}
+
 // syncRound fetches one batch from each other node, and reports whether one of them has more.
-func (s *Store) syncRound(ctx context.Context, cluster Cluster, from map[string]uint16) (anyMore bool) {
-	copied := 0 // voters of whose records this node now has all
+func (s *Store) syncRound(ctx context.Context, cluster Cluster, passes map[string]*pass) (anyMore bool) {
+	copied := 0 // voters with a whole pass
 	if slices.Contains(cluster.Voters, cluster.Self) {
 		copied++
 	}
@@ -79,14 +88,24 @@ func (s *Store) syncRound(ctx context.Context, cluster Cluster, from map[string]
 		if ctx.Err() != nil {
 			return false
 		}
-		next, more, err := s.syncFrom(ctx, m, from[m.ID])
-		from[m.ID] = next
+		p := cmp.Or(passes[m.ID], &pass{})
+		passes[m.ID] = p
+		if !slices.Equal(p.voters, m.Voters) {
+			p.voters = m.Voters
+			p.buckets = 0
+		}
+		next, more, err := s.syncFrom(ctx, m, p.next)
 		switch {
 		case err != nil:
 			s.Log.Debug("could not sync keys to personal data from a node", "peer", m.ID, "error", err)
 		case more:
 			anyMore = true
-		case slices.Contains(cluster.Voters, m.ID) && slices.Equal(m.Voters, cluster.Voters):
+			p.buckets += (int(next) - int(p.next) + bucketCount) % bucketCount
+		default:
+			p.buckets = bucketCount
+		}
+		p.next = next
+		if p.buckets >= bucketCount && slices.Contains(cluster.Voters, m.ID) && slices.Equal(p.voters, cluster.Voters) {
 			copied++
 		}
 	}
