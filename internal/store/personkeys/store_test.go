@@ -109,7 +109,8 @@ func TestAStoreIsSyncedAfterOnePassOverTheBuckets(t *testing.T) {
 		cluster.Others[0].Voters = voters
 		before := added
 		for rounds := 0; s.SyncedUnder() == nil; rounds++ {
-			if round(); rounds == 30 {
+			round()
+			if rounds == 30 {
 				t.Fatal("it is never synced")
 			}
 		}
