@@ -85,6 +85,8 @@ type Entrant struct {
 	Order    string     `json:"order,omitempty"`    // the code, once it is bought
 	OrderID  string     `json:"order_id,omitempty"`
 	Group    string     `json:"group,omitempty"` // of its mailbox: DecideGroup excludes or allows it
+	// "bounced" if an email to the address has failed within 90 days, or "complained" if it has reported one as spam.
+	EmailProblem string `json:"email_problem,omitempty"`
 }
 
 // BallotCheck is the name of the checks of an event that advise on its ballots.

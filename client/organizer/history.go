@@ -23,7 +23,8 @@ type History struct {
 type HistoryEntry struct {
 	At time.Time `json:"at"`
 	// A kind of the order's ledger, such as sale or refund, or one of captured, refund_paid, refund_retried,
-	// email_requested, email_sent, email_failed, email_bounced, friend_emailed, address_changed, details_changed, erased, reseated, transfer_started,
+	// email_requested, email_sent, email_failed, email_bounced, email_complaint, email_suppressed, friend_emailed,
+	// friend_email_bounced, address_changed, details_changed, erased, reseated, transfer_started,
 	// transfer_cancelled, transferred, recalled, returned, return_withdrawn, exchanged, scanned_in, scanned_out,
 	// scan_refused and scan_undone.
 	Kind    string          `json:"kind"`

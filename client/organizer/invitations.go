@@ -31,6 +31,8 @@ type Invitation struct {
 	ExpiresAt time.Time         `json:"expires_at"`
 	Expired   bool              `json:"expired"`
 	InvitedBy string            `json:"invited_by"`
+	// "bounced" if an email to the address has failed within 90 days, or "complained" if it has reported one as spam.
+	EmailProblem string `json:"email_problem,omitempty"`
 	// Only in the response to an invitation: why no email was sent. The invitation stands.
 	NotEmailed string `json:"not_emailed,omitempty"`
 }

@@ -48,4 +48,6 @@ type WaitlistEntry struct {
 	Tickets      int    `json:"tickets"`
 	Group        string `json:"group,omitempty"` // of its mailbox: DecideGroup bans or allows it
 	NetworkGroup string `json:"network_group,omitempty"`
+	// "bounced" if an email to the address has failed within 90 days, or "complained" if it has reported one as spam.
+	EmailProblem string `json:"email_problem,omitempty"`
 }

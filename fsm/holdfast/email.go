@@ -23,3 +23,14 @@ func (t NotificationReason) EmailPriority() EmailPriority {
 	}
 	return EmailTransactional
 }
+
+// StopsAfterComplaint reports whether an address that has reported spam no longer gets emails with this reason. The other
+// bulk emails say that tickets or money have changed, which their owner must learn.
+func (t NotificationReason) StopsAfterComplaint() bool {
+	switch t {
+	case NotificationMessage, NotificationBallotLost, NotificationBallotReminder, NotificationWaitlistMessage,
+		NotificationWaitlistCancelled:
+		return true
+	}
+	return false
+}

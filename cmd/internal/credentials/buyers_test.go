@@ -615,13 +615,12 @@ func ticketCode(s *site) credential {
 
 // A posted bounce would use the token up, so this trial stops at the check that the route makes.
 func bounceToken(s *site) credential {
-	const bounce = "Content-Type: multipart/report; boundary=b\n\n--b\nContent-Type: message/rfc822\n\nX-Holdfast-Ref: %s\n\n\n--b--\n"
 	p := s.buy()
-	token := mail.Origin{Order: p.id, SentUnix: uint32(s.now().Unix())}.Token(s.secrets.BounceKeys())
+	token := mail.Origin{Sending: mail.Sending{Order: p.id, SentUnix: uint32(s.now().Unix())}}.Token(s.secrets.BounceKeys())
 	return credential{
 		secret: token,
 		works: func(secret string) bool {
-			origin, ok := mail.ReadBounce(strings.NewReader(fmt.Sprintf(bounce, secret))).Origin(s.secrets.BounceKeys(), s.now())
+			origin, ok := mail.ReadNotice([]byte(secret)).Origin(s.secrets.BounceKeys(), s.now())
 			return ok && origin.Order == p.id
 		},
 		never:   map[string]func() bool{"tickets": func() bool { return s.getsTickets(p.link(token)) }},

@@ -2,107 +2,134 @@ package mail
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/base64"
-	"encoding/binary"
-	"io"
+	"encoding/json"
 	"mime"
-	"mime/multipart"
 	"net/textproto"
 	"regexp"
+	"slices"
 	"strings"
-	"time"
-
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
-	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
 
-// This file reads delivery status notifications (RFC 3464 and 6533). They quote the header of the email that has failed, so a
-// signed field there names its order. The envelope sender and the Message-ID would not do: hosted servers replace them.
+// This file reads bounces and spam complaints, as emails and as webhooks of providers.
 
+// NoticeKind is what has happened to an email.
+type NoticeKind uint8
+
+// The kinds of notices.
 const (
-	bounceHeader = "X-Holdfast-Ref"
-	tokenLife    = 14 * 24 * time.Hour // email servers usually give up after five days
+	OtherNotice NoticeKind = iota // a delay, a success, a reply, or no notice at all
+	Bounce                        // the email was not delivered, and will not be
+	Complaint                     // its reader has reported it as spam
 )
 
-// Origin identifies an email to the buyer of an order.
-type Origin struct {
-	Order    holdfast.OrderID
-	Round    uint16 // see holdfast.Order.EmailRound
-	Reason   holdfast.NotificationReason
-	SentUnix uint32
-}
-
-// Token returns the value for Message.BounceToken. It allows nothing but to report that this email has failed.
-func (o Origin) Token(keys mac.Keys) string {
-	body, _ := binary.Append(nil, binary.BigEndian, o) // it has a fixed size
-	return base64.RawURLEncoding.EncodeToString(keys.Append(body, hashdomain.BounceToken, body))
-}
-
-// Bounce is what a delivery status notification says. Anyone can write one: see Origin.
-type Bounce struct {
-	Failed bool   // false for a delay or a success
-	Status string // of the failure, such as 5.1.1; may be empty
+// Notice is what has come back about an email. Anyone can write one: see its Origin.
+type Notice struct {
+	Kind   NoticeKind
+	Status string // of a bounce, such as 5.1.1; may be empty
 	token  string
 }
 
-// Origin returns the email that a bounce is about. ok is false if its token is missing, forged or expired.
-func (b Bounce) Origin(keys mac.Keys, now time.Time) (o Origin, ok bool) {
-	signed, err := base64.RawURLEncoding.DecodeString(b.token)
-	body, ok := keys.Cut(signed, hashdomain.BounceToken)
-	if err != nil || !ok {
-		return o, false
+var (
+	base64Lines     = regexp.MustCompile(`(?m)(^[A-Za-z0-9+/]{40,}\r?\n)+(^[A-Za-z0-9+/]*=*\r?$)?`)
+	softLineBreak   = regexp.MustCompile(`=\r?\n`)
+	feedbackPattern = regexp.MustCompile(`(?im)^Feedback-Type: *([\w-]+)`)
+	actionPattern   = regexp.MustCompile(`(?im)^[ >]*Action *: *(\w+)`)
+	statusPattern   = regexp.MustCompile(`\b[45]\.\d{1,3}\.\d{1,3}\b`)
+	statusField     = regexp.MustCompile(`(?im)^Status *:.*`)
+	noFailure       = regexp.MustCompile(`(?i)delay|warning|deferral|out of office|auto\w*[- ]?(reply|response)`)
+	daemonPattern   = regexp.MustCompile(`(?i)mailer[-_ ]?daemon|post_?master|mail delivery|<>`)
+)
+
+// ReadNotice reads an email, which may be cut off after the header that it quotes. The caller limits the size.
+//
+// It reads the fields of delivery status notifications (RFC 3464) and of feedback reports (RFC 5965), but does not
+// require their MIME structure, which many servers do not follow. The signed token is the proof.
+func ReadNotice(email []byte) (n Notice) {
+	text := decodeParts(string(email))
+	if at := tokenPattern.FindStringIndex(text); at != nil {
+		n.token = strings.Join(strings.Fields(strings.ReplaceAll(text[at[0]:at[1]], ">", "")), "")
+		text = text[:at[0]] // what follows is the quoted email, whose words are the organizer's
 	}
-	_, err = binary.Decode(body, binary.BigEndian, &o)
-	return o, err == nil && now.Sub(time.Unix(int64(o.SentUnix), 0)) < tokenLife
+	if feedback := feedbackPattern.FindStringSubmatch(text); feedback != nil {
+		// The others report a failed DMARC check, or that the email is no spam.
+		if slices.Contains([]string{"abuse", "fraud", "opt-out", "other"}, strings.ToLower(feedback[1])) {
+			n.Kind = Complaint
+		}
+	} else if strings.Contains(text, "\nX-HmXmrOriginalRecipient:") { // Microsoft's feedback loop has no report
+		n.Kind = Complaint
+	} else if reportsFailure(text, readHeader(email)) {
+		n.Kind = Bounce
+		n.Status = statusPattern.FindString(statusField.FindString(text))
+	}
+	return n
 }
 
-// ReadBounce reads an email, which may be cut off after the header that it quotes. Anything but a delivery status
-// notification gives the zero Bounce. The caller limits the size.
-func ReadBounce(email io.Reader) (b Bounce) {
-	text := bufio.NewReader(email)
-	if start, _ := text.Peek(len("From ")); string(start) == "From " { // a pipe gets the separator of an mbox file
-		_, _ = text.ReadString('\n')
-	}
-	header, _ := textproto.NewReader(text).ReadMIMEHeader()
-	mediaType, parameters, _ := mime.ParseMediaType(header.Get("Content-Type"))
-	if mediaType != "multipart/report" {
-		return b
-	}
-	parts := multipart.NewReader(text, parameters["boundary"])
-	for {
-		part, err := parts.NextPart()
-		if err != nil {
-			return b
-		}
-		var content io.Reader = part
-		if strings.EqualFold(part.Header.Get("Content-Transfer-Encoding"), "base64") {
-			content = base64.NewDecoder(base64.StdEncoding, part)
-		}
-		fields := textproto.NewReader(bufio.NewReader(content))
-		switch mediaType, _, _ := mime.ParseMediaType(part.Header.Get("Content-Type")); mediaType {
-		case "message/delivery-status", "message/global-delivery-status":
-			b.readStatus(fields)
-		case "message/rfc822", "text/rfc822-headers", "message/global", "message/global-headers":
-			quoted, _ := fields.ReadMIMEHeader()
-			b.token = strings.TrimSpace(quoted.Get(bounceHeader))
-			return b
-		}
-	}
+// decodeParts makes the parts of an email that are in Base64 or quoted-printable searchable, wherever they are.
+func decodeParts(email string) string {
+	return softLineBreak.ReplaceAllString(base64Lines.ReplaceAllStringFunc(email, func(lines string) string {
+		decoded, _ := base64.StdEncoding.DecodeString(lines) // what precedes an error is still of use
+		return string(decoded) + "\n"
+	}), "")
 }
 
-var statusPattern = regexp.MustCompile(`^[45]\.\d{1,3}\.\d{1,3}`)
-
-// readStatus reads groups of fields: one about the message, and one for each recipient.
-func (b *Bounce) readStatus(fields *textproto.Reader) {
-	for {
-		group, err := fields.ReadMIMEHeader()
-		if strings.HasPrefix(strings.ToLower(group.Get("Action")), "failed") {
-			b.Failed = true
-			b.Status = statusPattern.FindString(group.Get("Status"))
-		}
-		if err != nil {
-			return
-		}
+func readHeader(email []byte) textproto.MIMEHeader {
+	if bytes.HasPrefix(email, []byte("From ")) { // a pipe gets the separator of an mbox file
+		_, email, _ = bytes.Cut(email, []byte("\n"))
 	}
+	header, _ := textproto.NewReader(bufio.NewReader(bytes.NewReader(email))).ReadMIMEHeader() // up to the first error
+	return header
+}
+
+func reportsFailure(notice string, header textproto.MIMEHeader) bool {
+	if actions := actionPattern.FindAllStringSubmatch(notice, -1); actions != nil {
+		return slices.ContainsFunc(actions, func(action []string) bool {
+			word := strings.ToLower(action[1])
+			return strings.HasPrefix(word, "fail") || word == "expired" // the second is SendGrid's
+		})
+	}
+	isFromServer := header.Get("X-Failed-Recipients") != "" || daemonPattern.MatchString(header.Get("From"))
+	subject, err := new(mime.WordDecoder).DecodeHeader(header.Get("Subject"))
+	if err != nil { // it has a character set other than UTF-8, ASCII and Latin-1
+		subject = header.Get("Subject")
+	}
+	return isFromServer && !noFailure.MatchString(subject)
+}
+
+// postmarkFailures are the types of Postmark's bounces after which it makes no further try.
+var postmarkFailures = []string{"HardBounce", "SoftBounce", "BadEmailAddress", "Blocked", "DnsError", "DMARCPolicy",
+	"SpamNotification", "ManuallyDeactivated", "SMTPApiError"}
+
+// ReadWebhook reads the JSON body of a webhook of Postmark or Mailgun. Any other body gives the zero Notice.
+func ReadWebhook(body []byte) (n Notice) {
+	var hook struct {
+		RecordType, Type, Details string
+		Metadata                  map[string]string
+
+		Mailgun struct {
+			Event, Severity string
+			Variables       struct {
+				Token string `json:"holdfast_ref"`
+			} `json:"user-variables"`
+			Delivery struct {
+				Message string
+			} `json:"delivery-status"`
+		} `json:"event-data"`
+	}
+	_ = json.Unmarshal(body, &hook) // a field of another type stays empty, and the others count
+	mailgun := hook.Mailgun
+	n.token = mailgun.Variables.Token
+	for i := range len(hook.Metadata) {
+		n.token += hook.Metadata[postmarkKey(i)]
+	}
+	switch {
+	case hook.Type == "SpamComplaint", mailgun.Event == "complained":
+		n.Kind = Complaint
+	case hook.RecordType == "Bounce" && slices.Contains(postmarkFailures, hook.Type),
+		mailgun.Event == "failed" && mailgun.Severity == "permanent":
+		n.Kind = Bounce
+		n.Status = statusPattern.FindString(hook.Details + mailgun.Delivery.Message)
+	}
+	return n
 }

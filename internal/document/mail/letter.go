@@ -23,7 +23,7 @@ type Letter struct {
 	Brand  *brand.Brand
 	Locale *locale.Locale // nil means English
 	Site   string         // the URL of this site, for the logo
-	// Organization owns the event that the letter is about. It is empty if there is no such event.
+	// Organization writes the letter, or owns the event that it is about. It is empty for a letter of the whole shop.
 	Organization string
 
 	Subject       string

@@ -2,7 +2,7 @@
 //
 // The shard queues each receipt as a task in its outbox (holdfast.EffectReceipt), and the Receipts type sends it at
 // least once. Retries reuse the same Message-ID, so most email programs hide duplicates.
-// A Pacer keeps all emails of a process within the email server's rate, and ReadBounce reads those that come back.
+// A Pacer keeps all emails of a process within the email server's rate, and ReadNotice reads their bounces and complaints.
 //
 // Addresses are personal data. They are decrypted only to send a message, and appear in no log, error or metric. Email
 // servers often repeat the address in their responses, so errors contain the response's code but not its text.
@@ -43,7 +43,7 @@ type Message struct {
 	// Invoice is a PDF that is attached under the name InvoiceName; may be empty.
 	Invoice     []byte
 	InvoiceName string
-	// BounceToken comes back in a bounce, and says which email has failed; may be empty. See Origin.
+	// BounceToken comes back in a bounce or a complaint, and says which email it is about; may be empty. See Origin.
 	BounceToken string
 }
 

@@ -37,7 +37,7 @@ type ReceiptsConfig struct {
 	PublicURL   string
 	// PaymentLinkPath makes payment links, below PublicURL. If nil, they are not emailed.
 	PaymentLinkPath func(holdfast.EventRef, holdfast.HoldID) string
-	// BounceKeys sign the Origin of each email to a buyer. If nil, bounces cannot be traced to their orders.
+	// BounceKeys sign the Origin of each email. If nil, bounces and complaints cannot be traced.
 	BounceKeys func() mac.Keys
 	// Signer signs the tickets that are attached. If nil, none are.
 	Signer  *ticketcode.Signer
@@ -116,6 +116,13 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	case err != nil:
 		return nil, err
 	}
+	address := r.cfg.Vault.EmailHash(data.Spec.Organization, to.Email)
+	if notification.Reason.StopsAfterComplaint() {
+		hasComplained, err := r.cfg.Orders.HasComplained(ctx, data.Spec.Organization, address)
+		if err != nil || hasComplained {
+			return nil, err
+		}
+	}
 	language := cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)
 	if data.brand, err = r.cfg.Brands.Of(ctx, data.Spec.Organization); err != nil {
 		return nil, err
@@ -137,19 +144,22 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	}
 	message.To = to
 	message.ID = messageID(notification)
-	message.BounceToken = r.bounceToken(notification, data)
+	message.BounceToken = r.bounceToken(notification, data, address)
 	return &message, nil
 }
 
-// bounceToken returns "" unless an email goes to the current address of an order's buyer.
-func (r *Receipts) bounceToken(n ordersummary.Notification, data *messageData) string {
-	order, _ := data.Source()
-	toOthers := !n.Transfer.IsZero() || n.Reason == holdfast.NotificationAddressChanged
-	if r.cfg.BounceKeys == nil || toOthers || order.EmailHash == (holdfast.EmailHash{}) {
+func (r *Receipts) bounceToken(n ordersummary.Notification, data *messageData, address holdfast.EmailHash) string {
+	if r.cfg.BounceKeys == nil {
 		return ""
 	}
-	origin := Origin{Order: order.ID, Round: order.EmailRound, Reason: n.Reason, SentUnix: uint32(time.Now().Unix())}
-	return origin.Token(r.cfg.BounceKeys())
+	sending := Sending{Address: address, SentUnix: uint32(time.Now().Unix()), Reason: n.Reason, ToFriend: !n.Transfer.IsZero()}
+	order, _ := data.Source()
+	toBuyer := n.Reason != holdfast.NotificationAddressChanged && order.EmailHash != holdfast.EmailHash{}
+	if sending.ToFriend || toBuyer {
+		sending.Order = order.ID
+		sending.Round = order.EmailRound
+	}
+	return Origin{data.Spec.Organization, sending}.Token(r.cfg.BounceKeys())
 }
 
 // composeForBuyer renders the email to an order's buyer. ok is false if this kind of notification has no email.

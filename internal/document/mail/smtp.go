@@ -185,7 +185,7 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 	m := envelope.New(from, to, cmp.Or(envelope.Party{Address: message.ReplyTo}, s.replyTo))
 	envelope.SetReturnPath(m, s.returnPath.Address)
 	if message.BounceToken != "" {
-		m.SetGenHeader(bounceHeader, message.BounceToken)
+		setBounceToken(m, message.BounceToken)
 	}
 	m.Subject(message.Subject)
 	m.SetDate()

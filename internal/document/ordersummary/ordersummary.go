@@ -322,3 +322,10 @@ func (n Notification) Hash(domain hashdomain.Domain, size int) string {
 // HasPaidForTickets reports whether the buyer would get money for returning the order's tickets. That is not so for a
 // free order, or for an invoice of which nothing is paid.
 func HasPaidForTickets(b holdfast.Balance) bool { return b.TotalMinor-b.KeptMinor > b.DueMinor }
+
+// HasComplained reports whether an address has reported an email of an organization as spam.
+func (reader *OrderReader) HasComplained(ctx context.Context, name string, address holdfast.EmailHash) (bool, error) {
+	problems, err := conn.AskDirectory(ctx, reader.client, query.EmailProblems,
+		query.EmailProblemsRequest{Organization: name, Address: address})
+	return len(problems) > 0 && problems[0].Complaint, err
+}

@@ -65,10 +65,12 @@ func (c *Call) entrants(in *organizer.BallotRequest, request query.EntrantsReque
 	for _, e := range page.Entrants {
 		ids = append(ids, e.ID)
 	}
-	persons, err := c.personsOf(ids)
+	persons, problems, err := c.recipientsOf(ids)
 	list.Items = []organizer.Entrant{}
 	for i := range page.Entrants {
-		list.Items = append(list.Items, describeEntrant(&page.Entrants[i], persons[i].Email))
+		entrant := describeEntrant(&page.Entrants[i], persons[i].Email)
+		entrant.EmailProblem = problems.of(persons[i].Email)
+		list.Items = append(list.Items, entrant)
 	}
 	return list, err
 }

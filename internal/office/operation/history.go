@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
@@ -83,7 +84,12 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 	if id, err := holdfast.ParseOrderID(in.Order); err == nil {
 		readscope.Ahead(c, func() { _, _ = c.historyOf(c.Event.EventRef, id) })
 	}
-	p, err := c.openPurchase(c.finder(), in.Order)
+	var p pagedata.OpenedPurchase
+	problems := c.emailProblemsOf(c.Event.Spec.Organization)
+	err = parallel.Do(problems.read, func() (err error) {
+		p, err = c.openPurchase(c.finder(), in.Order)
+		return err
+	})
 	if err != nil {
 		return out, err
 	}
@@ -99,6 +105,9 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 		}
 		if x.Kind == holdfast.HistoryBooked {
 			entry.Kind = x.Ledger.String()
+		}
+		if x.Kind == holdfast.HistoryEmailSent && x.Email.StopsAfterComplaint() && problems.complaintBefore(o.EmailHash, x.At) {
+			entry.Kind = "email_suppressed"
 		}
 		entry.Text = cmp.Or(historyTexts[entry.Kind], strings.ReplaceAll(entry.Kind, "_", " "))
 		if x.Kind == holdfast.HistoryEmailBounced {
@@ -130,6 +139,7 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 		}
 		out.Items = append(out.Items, entry)
 	}
+	problems.addTo(&out, &p.Purchase)
 	return out, err
 }
 
@@ -146,44 +156,47 @@ func addressBefore(latest []purchaseEntry, buyer person.Person) string {
 
 // historyTexts has the words for each organizer.HistoryEntry.Kind.
 var historyTexts = map[string]string{
-	"sale":                "Sold",
-	"captured":            "Payment received",
-	"capture_failed":      "The payment failed",
-	"refund":              "Refund granted",
-	"refund_paid":         "Refund paid out",
-	"refund_failed":       "The refund failed",
-	"refund_retried":      "Refund retried",
-	"provider_refund":     "Refunded at the payment provider",
-	"dispute_opened":      "The payment is disputed",
-	"dispute_inquiry":     "Dispute inquiry: respond at the payment provider",
-	"chargeback_reversed": "Dispute won after all: the bank returned the money",
-	"dispute_won":         "Dispute won",
-	"chargeback":          "Dispute lost: the bank took the money back",
-	"payment_recorded":    "Payment for the invoice",
-	"payment_corrected":   "Payment method corrected",
-	"invoice_cancelled":   "Invoice cancelled",
-	"cancelled":           "Cancelled, because it was not paid in time",
-	"banned":              "Cancelled with its group, after a review",
-	"ban_lifted":          "Ban lifted: the buyer may buy again",
-	"email_requested":     "Tickets requested again",
-	"email_sent":          "Email to the buyer",
-	"email_failed":        "Email could not be delivered",
-	"friend_emailed":      "Email to a friend",
-	"address_changed":     "Email address changed",
-	"details_changed":     "Buyer's details changed",
-	"erased":              "Personal data erased",
-	"transfer_started":    "Transfer started",
-	"transfer_cancelled":  "Transfer cancelled",
-	"transferred":         "Accepted by a friend",
-	"recalled":            "Given back to the buyer",
-	"given_out":           "Tickets printed or read by staff",
-	"returned":            "Returned for resale",
-	"return_withdrawn":    "Return withdrawn",
-	"exchanged":           "Exchanged",
-	"scanned_in":          "Entered",
-	"scanned_out":         "Left",
-	"scan_refused":        "Turned away",
-	"scan_undone":         "Scanned by mistake",
+	"sale":                 "Sold",
+	"captured":             "Payment received",
+	"capture_failed":       "The payment failed",
+	"refund":               "Refund granted",
+	"refund_paid":          "Refund paid out",
+	"refund_failed":        "The refund failed",
+	"refund_retried":       "Refund retried",
+	"provider_refund":      "Refunded at the payment provider",
+	"dispute_opened":       "The payment is disputed",
+	"dispute_inquiry":      "Dispute inquiry: respond at the payment provider",
+	"chargeback_reversed":  "Dispute won after all: the bank returned the money",
+	"dispute_won":          "Dispute won",
+	"chargeback":           "Dispute lost: the bank took the money back",
+	"payment_recorded":     "Payment for the invoice",
+	"payment_corrected":    "Payment method corrected",
+	"invoice_cancelled":    "Invoice cancelled",
+	"cancelled":            "Cancelled, because it was not paid in time",
+	"banned":               "Cancelled with its group, after a review",
+	"ban_lifted":           "Ban lifted: the buyer may buy again",
+	"email_requested":      "Tickets requested again",
+	"email_sent":           "Email to the buyer",
+	"email_failed":         "Email could not be delivered",
+	"email_complaint":      "The buyer reported an email as spam",
+	"email_suppressed":     "Not sent after a spam complaint",
+	"friend_email_bounced": "Email to a friend bounced",
+	"friend_emailed":       "Email to a friend",
+	"address_changed":      "Email address changed",
+	"details_changed":      "Buyer's details changed",
+	"erased":               "Personal data erased",
+	"transfer_started":     "Transfer started",
+	"transfer_cancelled":   "Transfer cancelled",
+	"transferred":          "Accepted by a friend",
+	"recalled":             "Given back to the buyer",
+	"given_out":            "Tickets printed or read by staff",
+	"returned":             "Returned for resale",
+	"return_withdrawn":     "Return withdrawn",
+	"exchanged":            "Exchanged",
+	"scanned_in":           "Entered",
+	"scanned_out":          "Left",
+	"scan_refused":         "Turned away",
+	"scan_undone":          "Scanned by mistake",
 }
 
 // emailTexts says what an email was about, where the name of its reason does not.

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -22,14 +24,7 @@ const (
 
 func init() {
 	handleOrganization(organizer.Invite, invite)
-	handleOrganization(organizer.ListInvitations, func(c *Call, _ *organizer.None) (organizer.InvitationList, error) {
-		all, err := conn.AskDirectory(c, c.Client, query.Invitations, query.UsersRequest{Organization: c.User.Organization})
-		list := organizer.InvitationList{Items: []organizer.Invitation{}}
-		for _, i := range all {
-			list.Items = append(list.Items, c.invitationOf(i))
-		}
-		return list, err
-	})
+	handleOrganization(organizer.ListInvitations, listInvitations)
 	handleOrganization(organizer.RevokeInvitation, func(c *Call, in *organizer.UserRef) (organizer.None, error) {
 		all, err := conn.AskDirectory(c, c.Client, query.Invitations, query.UsersRequest{Organization: c.User.Organization})
 		if err != nil {
@@ -39,6 +34,23 @@ func init() {
 		user := holdfast.User{Organization: c.User.Organization, Email: addressToRemove(in.Email, isStored)}
 		return organizer.None{}, conn.Of(c.Client).SubmitToDirectory(c, &command.PutInvitation{User: user})
 	})
+}
+
+func listInvitations(c *Call, _ *organizer.None) (organizer.InvitationList, error) {
+	var all []organization.Invitation
+	problems := c.emailProblemsOf(c.User.Organization)
+	err := parallel.Do(problems.read, func() (err error) {
+		all, err = conn.AskDirectory(c, c.Client, query.Invitations, query.UsersRequest{Organization: c.User.Organization})
+		return err
+	})
+	list := organizer.InvitationList{Items: []organizer.Invitation{}}
+	for _, i := range all {
+		invitation := c.invitationOf(i)
+		address, _ := email.Parse(i.User.Email) // the zero address has no problem
+		invitation.EmailProblem = problems.of(address)
+		list.Items = append(list.Items, invitation)
+	}
+	return list, err
 }
 
 func (c *Call) invitationOf(i organization.Invitation) organizer.Invitation {

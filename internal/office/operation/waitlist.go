@@ -49,12 +49,13 @@ func listWaitlist(c *Call, in *organizer.WaitlistRequest) (list organizer.Waitli
 	for _, entry := range page.Entries {
 		ids = append(ids, entry.Offer)
 	}
-	persons, err := c.personsOf(ids)
+	persons, problems, err := c.recipientsOf(ids)
 	for i, entry := range page.Entries {
 		list.Items = append(list.Items, organizer.WaitlistEntry{
 			Entry:        strconv.FormatUint(entry.Number, 10),
 			Position:     int(from) + i + 1,
 			Email:        persons[i].Email.String(),
+			EmailProblem: problems.of(persons[i].Email),
 			Tickets:      entry.Tickets,
 			Group:        groupID(&entry.Traits, holdfast.Mailbox),
 			NetworkGroup: groupID(&entry.Traits, holdfast.Network),

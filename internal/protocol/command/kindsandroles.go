@@ -136,6 +136,7 @@ var table = [256]row{
 	69: define[AnswerInvitation]("answer_invitation", paymentFrontends, directory|audited),
 	84: define[PutWebhook]("put_webhook", owners, directory|audited),
 	59: define[RecordDelivery]("record_delivery", paymentFrontends, directory),
+	39: define[RecordEmailProblem]("record_email_problem", frontends, directory),
 	// An owner may not send this: only a frontend can know that the keys are those of the account that it names.
 	54: define[PutPaymentAccount]("put_payment_account", paymentFrontends, directory|audited),
 	52: define[NoteKeyUse]("note_key_use", paymentFrontends, directory),

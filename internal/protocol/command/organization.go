@@ -45,6 +45,8 @@ func OrganizationOf(c Command) string {
 		return c.Account.Organization
 	case *RecordDelivery:
 		return c.Organization
+	case *RecordEmailProblem:
+		return c.Organization
 	}
 	return ""
 }
@@ -180,6 +182,22 @@ func (c *RecordDelivery) Validate() error {
 		validText("result", d.Result, 0, holdfast.NameBytesMax),
 		inRange("tickets", len(d.Tickets), 0, 64),
 	)
+}
+
+// RecordEmailProblem stores a bounce or a complaint: see organization.EmailProblem. A repeat adds no entry.
+type RecordEmailProblem struct {
+	Header       `cbor:"-"`
+	Organization string             `cbor:"1,keyasint,omitzero"`
+	Address      holdfast.EmailHash `cbor:"2,keyasint,omitzero"`
+	Complaint    bool               `cbor:"3,keyasint,omitzero"`
+	Transfer     holdfast.OrderID   `cbor:"4,keyasint,omitzero"` // ignored in a complaint
+}
+
+func (c *RecordEmailProblem) Validate() error {
+	if c.Address == (holdfast.EmailHash{}) {
+		return malformed("address", "it is missing")
+	}
+	return validOrganization(c.Organization)
 }
 
 // PutPaymentAccount adds an organization's own payment account, or replaces its keys and settings. Without a

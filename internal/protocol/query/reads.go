@@ -199,6 +199,9 @@ var (
 	PaymentKeys     = define[PaymentAccountsRequest, PaymentAccountList]("payment_keys", trusted, OfDirectory|NeverStale)
 	// Rehearsals lists rehearsals, the newest first.
 	Rehearsals = define[RehearsalsRequest, []organization.Rehearsal]("rehearsals", anyone, OfDirectory)
+	// EmailProblems are in the order of their Compare, and may have expired.
+	EmailProblems = define[EmailProblemsRequest, []organization.EmailProblem]("email_problems", trusted|office&^role.Viewer,
+		OfDirectory)
 	// WebhookOwners lists the organizations that have a webhook.
 	WebhookOwners = define[None, []string]("webhook_owners", trusted, OfDirectory|NeverStale)
 	Webhooks      = define[WebhooksRequest, []organization.Endpoint]("webhooks", trusted|role.Owner, OfDirectory|NeverStale)

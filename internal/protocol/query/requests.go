@@ -326,6 +326,12 @@ type WebhooksRequest struct {
 	Deliveries   bool
 }
 
+// EmailProblemsRequest asks for the bounces and complaints of an organization, or only for those of one address.
+type EmailProblemsRequest struct {
+	Organization string
+	Address      holdfast.EmailHash
+}
+
 // OrganizationsRequest asks for one organization or, if Name is empty, for all.
 type OrganizationsRequest struct {
 	Name  string

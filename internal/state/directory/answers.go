@@ -120,6 +120,8 @@ var answers = query.Table(
 			return m.rehearsals(c, q), nil
 		}),
 
+	query.Answer(query.EmailProblems, (*Machine).emailProblems),
+
 	query.Answer(query.WebhookOwners, func(m *Machine, _ *query.Call, _ query.None) (names []string, _ error) {
 		for _, name := range m.OrganizationNames() {
 			if len(m.recordsOf(name).Endpoints) > 0 {

@@ -199,6 +199,8 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 		return command.Result{Outcome: m.putPaymentAccount(c)}
 	case *command.RecordDelivery:
 		return command.Result{Outcome: m.recordDelivery(c)}
+	case *command.RecordEmailProblem:
+		return command.Result{Outcome: m.recordEmailProblem(c)}
 	case *command.PutOrganization:
 		return command.Result{Outcome: m.putOrganization(c.Organization)}
 	case *command.PutTicketSalt:

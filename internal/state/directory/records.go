@@ -25,13 +25,16 @@ type records struct {
 	Venues      []organization.Venue         `cbor:"5,keyasint,omitempty"` // sorted by slug
 	PlansBytes  int                          `cbor:"6,keyasint,omitzero"`  // encoded size of the venues' plans
 
+	EmailProblems []organization.EmailProblem `cbor:"7,keyasint,omitempty"` // in the order of their Compare
+
 	bytes int // the result of size
 }
 
 // size is more than the encoded records take, even when every webhook has all its deliveries.
 func (r *records) size() int {
 	return 16<<10 + len(r.Public.Logo) + translationBytes(r.Public.Translations) + len(r.Invitations)<<10 +
-		len(r.Endpoints)*(8<<10+organization.DeliveriesMax*640) + len(r.Accounts)*(4<<10) + len(r.Venues)*(4<<10) + r.PlansBytes
+		len(r.Endpoints)*(8<<10+organization.DeliveriesMax*640) + len(r.Accounts)*(4<<10) + len(r.Venues)*(4<<10) + r.PlansBytes +
+		len(r.EmailProblems)*emailProblemBytes
 }
 
 func translationBytes(all []organization.Translation) (n int) {
@@ -246,7 +249,7 @@ func (m *Machine) checkRecords(broken func(rule, format string, args ...any)) {
 				broken(ruleRecords, "the webhook %s of %q has outlived its maker %s", e.Webhook.ID, name, e.Maker)
 			}
 		}
-		fits = fits && len(r.Accounts) <= holdfast.PaymentAccountsMax
+		fits = fits && len(r.Accounts) <= holdfast.PaymentAccountsMax && len(r.EmailProblems) <= organization.EmailProblemsMax
 		for _, a := range r.Accounts {
 			err = cmp.Or(err, (&command.PutPaymentAccount{Account: a.Account, Keys: a.Keys}).Validate())
 			if owner, _ := m.findPaymentAccount(a.Account.ID); owner != name || a.Account.Organization != name {
@@ -257,6 +260,7 @@ func (m *Machine) checkRecords(broken func(rule, format string, args ...any)) {
 			broken(ruleRecords, "the records of %q exceed a limit, or are invalid: %v", name, err)
 		}
 		if i > 0 && m.records[i-1].Public.Organization >= name ||
+			!slices.IsSortedFunc(r.EmailProblems, organization.EmailProblem.Compare) ||
 			!slices.IsSortedFunc(p.Translations, organization.Translation.Compare) {
 			broken(ruleRecords, "the records of %q are out of order or appear twice", name)
 		}

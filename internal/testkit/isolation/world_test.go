@@ -282,6 +282,7 @@ func (w *world) tenant(name string) *tenant {
 	do(&command.PutPaymentAccount{Keys: organization.EncryptedSecret{1}, Account: organization.PaymentAccount{
 		Provider:     "sandbox",
 		Organization: name, ID: "acct_own_" + name, Mode: holdfast.ModeTest, PublishableKey: "pk_test_" + name}})
+	do(&command.RecordEmailProblem{Organization: name, Address: holdfast.EmailHash{1}, Transfer: t.order})
 	do(&command.RecordDelivery{Organization: name, Webhook: "wh_" + name, Delivery: organization.Delivery{
 		Message: "msg_" + t.spec.Name, Event: t.event, Order: t.order, OrderCode: t.orderCode.String()}})
 	return t

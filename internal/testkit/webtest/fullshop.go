@@ -191,7 +191,8 @@ func (s *FullShop) effectHandlers(g *Cluster) map[holdfast.EffectKind]paymentwor
 	t := s.T
 	reader := ordersummary.NewOrderReader(g.Client)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: reader, PersonalData: person.StoreOf(g.Client),
-		Vault: s.Vault, Sender: s, OrderLink: Secrets.OrderPath, PaymentLinkPath: Secrets.PaymentLinkPath, BounceKeys: Secrets.BounceKeys})
+		Vault: s.Vault, Sender: s, OrderLink: Secrets.OrderPath, PaymentLinkPath: Secrets.PaymentLinkPath, BounceKeys: Secrets.BounceKeys,
+		FriendLinks: Secrets})
 	must(t, err)
 	receiver := httptest.NewServer(s)
 	t.Cleanup(receiver.Close)

@@ -98,9 +98,10 @@ func (w *TransferShop) EmailTo(address, subject string) (m mail.Message, link st
 		return at >= 0
 	})
 	link = regexp.MustCompile(`/o/\S+`).FindString(m.Text)
-	hasToken := m.BounceToken != ""
-	if want := address == annsAddress; strings.Contains(link, w.Order.String()) && hasToken != want {
-		w.Errorf("the email %q to %s has a bounce token: %t, want %t", m.Subject, address, hasToken, want)
+	origin, _ := mail.ReadNotice([]byte(m.BounceToken)).Origin(Secrets.BounceKeys(), time.Now())
+	marks := origin.Order == w.Order && !origin.ToFriend
+	if want := address == annsAddress; strings.Contains(link, w.Order.String()) && marks != want {
+		w.Errorf("a bounce of the email %q to %s would mark the order: %t, want %t", m.Subject, address, marks, want)
 	}
 	return m, link
 }

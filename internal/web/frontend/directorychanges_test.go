@@ -271,6 +271,8 @@ var notSettings = map[string]string{
 	"answer_invitation": "each request reads it",
 	"note_key_use":      "it is only shown",
 	"record_delivery":   "each retry reads it",
+
+	"record_email_problem": "each bulk email reads it",
 }
 
 func TestEveryCommandOfTheDirectoryChangesASettingOrDoesNot(t *testing.T) {

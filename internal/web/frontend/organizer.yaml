@@ -446,7 +446,7 @@ paths:
     get:
       operationId: getDoorList
       summary: "Download the public keys and the tickets that a scanner needs offline, as JSON with gzip"
-      description: "It returns a DoorList as JSON, compressed with gzip: see ReadDoorList. Roles: owner, box-office, check-in. Command: holdfast checkin export."
+      description: "It returns a DoorList as JSON, compressed with gzip: see ReadDoorList. With the header \"Accept: application/json\", the compression is the response's Content-Encoding. Roles: owner, box-office, check-in. Command: holdfast checkin export."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
       responses:
@@ -2679,6 +2679,7 @@ components:
         order: {type: string, description: 'the code, once it is bought'}
         order_id: {type: string}
         group: {type: string, description: 'of its mailbox: DecideGroup excludes or allows it'}
+        email_problem: {type: string, description: '"bounced" if an email to the address has failed within 90 days, or "complained" if it has reported one as spam.'}
       additionalProperties: false
       type: object
       required: [state, tickets]
@@ -3082,7 +3083,7 @@ components:
     HistoryEntry:
       properties:
         at: {type: string, format: date-time}
-        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, email_requested, email_sent, email_failed, email_bounced, friend_emailed, address_changed, details_changed, erased, reseated, transfer_started, transfer_cancelled, transferred, recalled, returned, return_withdrawn, exchanged, scanned_in, scanned_out, scan_refused and scan_undone.'}
+        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, email_requested, email_sent, email_failed, email_bounced, friend_emailed, friend_email_bounced, address_changed, details_changed, erased, reseated, transfer_started, transfer_cancelled, transferred, recalled, returned, return_withdrawn, exchanged, scanned_in, scanned_out, scan_refused and scan_undone.'}
         text: {type: string, description: 'a few words of English, without the amount and the tickets'}
         amount: {$ref: '#/components/schemas/Money'}
         tickets: {items: {type: string}, type: array, description: names}
@@ -3171,6 +3172,7 @@ components:
         expires_at: {type: string, format: date-time}
         expired: {type: boolean}
         invited_by: {type: string}
+        email_problem: {type: string, description: '"bounced" if an email to the address has failed within 90 days, or "complained" if it has reported one as spam.'}
         not_emailed: {type: string, description: 'Only in the response to an invitation: why no email was sent. The invitation stands.'}
       additionalProperties: false
       type: object
@@ -4757,6 +4759,7 @@ components:
         tickets: {type: integer}
         group: {type: string, description: 'of its mailbox: DecideGroup bans or allows it'}
         network_group: {type: string}
+        email_problem: {type: string, description: '"bounced" if an email to the address has failed within 90 days, or "complained" if it has reported one as spam.'}
       additionalProperties: false
       type: object
       required: [entry, position, tickets]

@@ -117,6 +117,7 @@ func (s *Server) buildShared() {
 	})
 	s.mailer = mailer.New(mailer.Config{
 		Sender:    cfg.Email,
+		Vault:     cfg.Persons,
 		Secret:    cfg.Secret,
 		PublicURL: cfg.PublicURL,
 		Frontends: limits.Frontends,

@@ -27,6 +27,7 @@ import (
 type Config struct {
 	Sender    mail.Sender // nil means that no emails are sent
 	Secret    *clustersecret.Secrets
+	Vault     *person.Vault // if nil, bounces and complaints cannot be traced
 	PublicURL string
 	Frontends int   // how many frontends share the limits per IP address
 	CallsMax  int64 // how many requests may wait for the email server at a time
@@ -130,6 +131,10 @@ func (m *Mailer) Deliver(ctx context.Context, to email.Address, letter mail.Lett
 	message, err := letter.To(person.Person{Email: to})
 	if err != nil {
 		return err
+	}
+	if letter.Organization != "" && m.cfg.Vault != nil {
+		sending := mail.Sending{Address: m.cfg.Vault.EmailHash(letter.Organization, to), SentUnix: uint32(time.Now().Unix())}
+		message.BounceToken = mail.Origin{Organization: letter.Organization, Sending: sending}.Token(m.cfg.Secret.BounceKeys())
 	}
 	return m.cfg.Sender.Deliver(ctx, message)
 }

@@ -28,6 +28,7 @@ func (s *Service) emailInvitation(ctx context.Context, organization string, i or
 	name := cmp.Or(b.Profile.Name, organization)
 	token, err := s.staff.InvitationLink(organization, to, i.ExpiresAt)
 	letter := s.cfg.Mailer.LetterOf(b, locale.English) // like the dashboard
+	letter.Organization = organization
 	letter.Subject = "You are invited to work for " + name
 	letter.Paragraphs = []string{
 		fmt.Sprintf("%s invites you to the ticket shop of %s.", cmp.Or(i.InvitedBy, "An owner"), name),

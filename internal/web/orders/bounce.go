@@ -1,9 +1,11 @@
 package orders
 
 import (
-	"bytes"
+	"context"
 	"errors"
 	"io"
+	"net/http"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
@@ -16,24 +18,62 @@ import (
 // bounceBytesMax is enough for a bounce up to the end of the header that it quotes.
 const bounceBytesMax = 64 << 10
 
-// postBounce takes an email that has come to the return path. It also answers 204 to one that it ignores, such as spam, since
-// the email server would otherwise post it again for days.
+// postBounce takes an email that has come to the return path, or a provider's webhook. It also reports success for one that
+// it ignores, such as spam, since the sender would otherwise post it again for days.
 func (s *Service) postBounce(r *server.Request) error {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return apierror.Invalid("body", "it cannot be read; post the first %d bytes of the email", bounceBytesMax)
 	}
-	bounce := mail.ReadBounce(bytes.NewReader(body))
-	origin, isOurs := bounce.Origin(s.cfg.Secret.BounceKeys(), s.cfg.Now())
-	if !bounce.Failed || !isOurs {
-		return r.NoContent()
+	read := mail.ReadNotice
+	succeed := r.NoContent
+	if strings.HasPrefix(r.Header.Get("Content-Type"), "application/json") {
+		read = mail.ReadWebhook
+		succeed = func() error { return r.JSON(http.StatusOK, struct{}{}) } // the providers repeat after any other status
 	}
-	report := &command.ReportBounce{Order: origin.Order, Round: origin.Round, Reason: origin.Reason}
-	_, err = conn.Of(s.cfg.Client).Submit(r.Context(), holdfast.EventRef{ID: origin.Order.Event()}, report)
-	isGone := errors.Is(err, holdfast.OrderUnknown) || errors.Is(err, holdfast.EventUnknown) || errors.Is(err, holdfast.NotFound)
-	if err != nil && !isGone {
+	if err := s.recordNotice(r.Context(), read(body)); err != nil {
 		return err
 	}
-	s.cfg.Log.Info("an email has bounced", "order", origin.Order.String(), "topic", origin.Reason.String(), "status", bounce.Status)
-	return r.NoContent()
+	return succeed()
+}
+
+func (s *Service) recordNotice(ctx context.Context, notice mail.Notice) error {
+	origin, isOurs := notice.Origin(s.cfg.Secret.BounceKeys(), s.cfg.Now())
+	if !isOurs {
+		return nil
+	}
+	log := s.cfg.Log.With("organization", origin.Organization, "topic", origin.Reason.String())
+	if origin.Order != (holdfast.OrderID{}) {
+		log = log.With("order", origin.Order.String())
+	}
+	problem := &command.RecordEmailProblem{Organization: origin.Organization, Address: origin.Address}
+	switch notice.Kind {
+	case mail.Complaint:
+		log.Info("an email was reported as spam")
+		problem.Complaint = true
+	case mail.Bounce:
+		log.Info("an email has bounced", "status", notice.Status)
+		if origin.ToFriend {
+			problem.Transfer = origin.Order
+		} else if origin.Order != (holdfast.OrderID{}) {
+			return s.markOrder(ctx, origin)
+		}
+	default:
+		log.Info("a notice about an email is ignored, because it reports no failure and no complaint")
+		return nil
+	}
+	if origin.Organization == "" { // an operator's event has no staff to tell
+		return nil
+	}
+	return conn.Of(s.cfg.Client).SubmitToDirectory(ctx, problem)
+}
+
+// markOrder records the bounce of an email to a buyer in their order, where a correction of the address clears it.
+func (s *Service) markOrder(ctx context.Context, origin mail.Origin) error {
+	report := &command.ReportBounce{Order: origin.Order, Round: origin.Round, Reason: origin.Reason}
+	_, err := conn.Of(s.cfg.Client).Submit(ctx, holdfast.EventRef{ID: origin.Order.Event()}, report)
+	if errors.Is(err, holdfast.OrderUnknown) || errors.Is(err, holdfast.EventUnknown) || errors.Is(err, holdfast.NotFound) {
+		return nil
+	}
+	return err
 }

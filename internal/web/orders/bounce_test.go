@@ -3,6 +3,7 @@ package orders_test
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -52,7 +53,7 @@ func TestStaffSeeTheAddressThatBounced(t *testing.T) {
 			t.Fatalf("%s: status %d, email_failed %v; want status = 204, failed = %v", what, status, failed, wantFailed)
 		}
 	}
-	origin := mail.Origin{Order: webtest.MustOrder(t, order), SentUnix: uint32(time.Now().Unix())}
+	origin := mail.Origin{Sending: mail.Sending{Order: webtest.MustOrder(t, order), SentUnix: uint32(time.Now().Unix())}}
 	post("forged", "failed", origin.Token(mac.Keys{{1}}), false)
 	origin.SentUnix -= 15 * 86400
 	post("expired", "failed", origin.Token(webtest.Secrets.BounceKeys()), false)
@@ -88,6 +89,87 @@ func TestStaffSeeTheAddressThatBounced(t *testing.T) {
 	webtest.StaffCall(s, organizer.EraseBuyer, organizer.OrderRef{Event: "first", Order: order})
 	post("erased", "failed", tokens["ann@example.org"], false)
 	s.Dashboard(order).WantNoText("typo@", "ann@")
+}
+
+// tokenTo returns the bounce token of the latest email to an address.
+func tokenTo(s *webtest.FullShop, address string) (token string) {
+	s.T.Helper()
+	webtest.Until(s.T, "an email to "+address, func() bool {
+		emails, _ := s.Settle()
+		for _, email := range emails {
+			if email.To.Email.String() == address {
+				token = email.BounceToken
+			}
+		}
+		return token != ""
+	})
+	return token
+}
+
+func postToBounces(s *webtest.FullShop, notice string) {
+	s.T.Helper()
+	if status := s.Send("POST /webhooks/bounces", strings.NewReader(notice)); status != 204 {
+		s.T.Fatalf("status %d, want 204", status)
+	}
+}
+
+func TestStaffSeeBouncesOfFriendsAndInvitations(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees+"transfers: {enabled: true}\n")
+	ann := webtest.NewBrowser(t)
+	order := s.Buy(ann, 1, "ann@example.org")
+	other := s.Buy(webtest.NewBrowser(t), 1, "bob@example.org")
+	ann.API(s.Frontend, "POST", webtest.APIOf(s.Link(order), "/tickets/1/transfer"), map[string]string{"email": "typo@example.org"})
+	notice := fmt.Sprintf(bounceText, "failed", tokenTo(s, "typo@example.org"))
+	postToBounces(s, notice)
+	postToBounces(s, notice)
+	for id, want := range map[string]int{order: 1, other: 0} {
+		history := webtest.StaffCall(s, organizer.GetOrderHistory, organizer.OrderRef{Event: "first", Order: id})
+		if got := strings.Count(fmt.Sprint(history), "friend_email_bounced"); got != want || s.Show(id).EmailFailed {
+			t.Errorf("the history has %d bounces of a friend, want %d; email_failed is %t", got, want, s.Show(id).EmailFailed)
+		}
+	}
+
+	const page = "/dashboard/organization/people"
+	for _, address := range []string{"door@example.org", "gone@example.org"} {
+		s.Owner.Form(s.Frontend, page, page, url.Values{"action": {"invite"}, "email": {address}, "role": {"check-in"}})
+	}
+	s.Owner.Get(s.Frontend, page).WantText("gone@example.org").WantNoText("Email bounced")
+	postToBounces(s, fmt.Sprintf(bounceText, "failed", tokenTo(s, "gone@example.org")))
+	s.Owner.Get(s.Frontend, page).WantText(`gone@example.org</b>  <span class="pill bad">Email bounced`).
+		WantNoText("door@example.org</b>  <span")
+}
+
+func TestAComplaintStopsMessagesButNotNewsOfTickets(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	order := s.Buy(webtest.NewBrowser(t), 1, "ann@example.org")
+	hook := map[string]any{"event-data": map[string]any{"event": "complained",
+		"user-variables": map[string]string{"holdfast_ref": tokenTo(s, "ann@example.org")}}}
+	webtest.NewBrowser(t).Do("POST", s.Frontend.URL+"/webhooks/bounces", hook).Want(200)
+	s.Buy(webtest.NewBrowser(t), 1, "bob@example.org")
+	s.Settle()
+	recipients := func() (all []string) {
+		emails, _ := s.Settle()
+		for _, email := range emails {
+			all = append(all, email.To.Email.String())
+		}
+		slices.Sort(all)
+		return all
+	}
+	first := organizer.EventAction{Event: "first"}
+	webtest.StaffCall(s, organizer.EmailHolders, organizer.HolderEmail{EventAction: first, Subject: "News", Text: "Rain", Confirm: true})
+	var got []string
+	webtest.Until(t, "the message is sent", func() bool {
+		got = recipients()
+		return got != nil
+	})
+	if want := "[bob@example.org]"; fmt.Sprint(got) != want || s.Show(order).EmailFailed {
+		t.Errorf("the message went to %v, want %s; email_failed is %t", got, want, s.Show(order).EmailFailed)
+	}
+	s.Dashboard(order).WantText("The buyer reported an email as spam", "Not sent after a spam complaint: your email to all holders")
+	webtest.StaffCall(s, organizer.EmailOrder, s.Action(order))
+	tokenTo(s, "ann@example.org")
 }
 
 func TestAnOwnerGetsAFewTestEmails(t *testing.T) {

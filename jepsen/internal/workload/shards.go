@@ -71,6 +71,7 @@ func (s *script) setUpOrganization() {
 		&command.EndSession{Session: organization.Session{Email: mail, ID: [16]byte{1}, UntilMs: math.MaxInt64}},
 		&command.PutWebhook{Organization: name, Secret: organization.EncryptedSecret{1},
 			Webhook: organization.Webhook{ID: "hook", URL: "https://example.invalid"}},
+		&command.RecordEmailProblem{Organization: name, Address: holdfast.EmailHash{1}, Complaint: true},
 		&command.RecordDelivery{Organization: name, Webhook: "hook", Delivery: organization.Delivery{Message: "one"}},
 		&command.PutWebhook{Organization: name, Webhook: organization.Webhook{ID: "hook"}},
 		&command.PutPaymentAccount{Account: organization.PaymentAccount{Organization: name, ID: "acct_gone"}},
