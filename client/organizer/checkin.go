@@ -37,7 +37,8 @@ signature of a code, an operator needs the secret of the frontends. The command 
 		Needs:   MasterKeys,
 		Example: "holdfast checkin find hamlet lovelace",
 	})
-	// GetDoorList returns a DoorList as JSON, compressed with gzip: see ReadDoorList.
+	// GetDoorList returns a DoorList as JSON, compressed with gzip: see ReadDoorList. With the header
+	// "Accept: application/json", the compression is the response's Content-Encoding.
 	GetDoorList = define[EventRef, File](Row{Name: "getDoorList", Route: "GET /events/{event}/door-list",
 		Roles: DoorStaff, Command: "checkin export",
 		Summary: "Download the public keys and the tickets that a scanner needs offline, as JSON with gzip",

@@ -155,8 +155,12 @@ func StyleSheet(name string) []byte {
 	variables := func(dark bool) (css string) {
 		if c, ok := ParseColour(m[1]); ok {
 			p := c.Palette(dark)
-			css = fmt.Sprintf("--brand:%s;--on-brand:%s;--accent:%s;--on-accent:%s;",
-				p.Brand, p.OnBrand, p.Accent, p.OnAccent)
+			washAlpha := 0x1a
+			if dark {
+				washAlpha = 0x2e
+			}
+			css = fmt.Sprintf("--brand:%s;--on-brand:%s;--accent:%s;--on-accent:%s;--wash:%s%x;",
+				p.Brand, p.OnBrand, p.Accent, p.OnAccent, p.Brand, washAlpha)
 		}
 		if plate := Plate(organization.Ink(m[2][0]-'0'), dark); plate != "" {
 			return css + "--logo-plate:" + plate

@@ -7,6 +7,7 @@ import (
 	"html/template"
 	"net/http"
 	"path"
+	"regexp"
 	"strings"
 	"time"
 
@@ -55,6 +56,17 @@ var scannerFiles embed.FS
 var scannerTemplate = template.Must(
 	template.New("page.html").Funcs(functions).ParseFS(scannerFiles, "scanner/page.html"))
 
+// safari15 matches the User-Agent of Safari 15, and of any browser on iOS 15.
+var safari15 = regexp.MustCompile(` OS 15_\d| Version/15\.`)
+
+// webAssemblySource returns the narrowest source of a Content-Security-Policy with which a browser runs WebAssembly.
+func webAssemblySource(userAgent string) string {
+	if safari15.MatchString(userAgent) {
+		return "'unsafe-eval'"
+	}
+	return "'wasm-unsafe-eval'"
+}
+
 // scannerPage is the only page that may use the camera and WebAssembly. Phones store it, so it has no personal data and
 // nothing of the session.
 func (d *Dashboard) scannerPage(req *request) error {
@@ -68,7 +80,7 @@ func (d *Dashboard) scannerPage(req *request) error {
 		return err
 	}
 	h := req.w.Header()
-	h.Set("Content-Security-Policy", h.Get("Content-Security-Policy")+"; script-src 'self' 'wasm-unsafe-eval'")
+	h.Set("Content-Security-Policy", h.Get("Content-Security-Policy")+"; script-src 'self' "+webAssemblySource(req.UserAgent()))
 	h.Set("Permissions-Policy", "camera=(self), microphone=(), geolocation=()")
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	_, _ = html.WriteTo(req.w) // fails only if the browser has disconnected

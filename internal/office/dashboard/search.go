@@ -66,6 +66,14 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 			return err
 		}
 	}
+	// A hand scanner's keys have two readings: see handscanner.js.
+	if alternative := req.PostFormValue("alternative"); alternative != "" && len(page.Items) == 0 {
+		page.Query = alternative
+		page.FoundOrders, err = organizer.FindOrders.Call(req.Context(), req.caller(), page.FindRequest)
+		if err != nil {
+			return err
+		}
+	}
 	return req.render("orders", page)
 }
 

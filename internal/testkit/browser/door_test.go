@@ -49,13 +49,14 @@ type venue struct {
 	now     func() time.Time // of the frontend
 }
 
-func newVenue(t *testing.T) *venue {
+func newVenue(t *testing.T, entrances ...string) *venue {
 	if *images == "" {
 		skipIfExternal(t)
 	}
 	spec := moonlight()
 	spec.Organization = "acme"
 	spec.Queue = eventspec.QueueRules{}
+	spec.Entrances = entrances
 	spec.PaymentRules.AllowInvoices = true
 	spec.Transfers.Enabled = true
 	spec.TimeZone.Name = "UTC"
@@ -129,6 +130,9 @@ func (v *venue) transferTicket(order holdfast.OrderID, number holdfast.TicketNum
 	return codes[number-1]
 }
 
+// likeSafari15 removes functions that the pages once needed, and that Safari 15 lacks.
+const likeSafari15 = `delete AbortSignal.timeout; delete window.DecompressionStream`
+
 // scanner is a phone at a door, with a network of its own.
 type scanner struct {
 	*tab
@@ -153,10 +157,10 @@ func (v *venue) openScanner(door, host string) *scanner {
 	v.Cleanup(network.Close)
 	s.tab = visit(v, strings.Replace(network.URL, "127.0.0.1", host, 1), phone)
 	s.beforeEveryPage("keep answers on the screen, and wait longer for a busy machine", `{
-		const [later, timeout] = [setTimeout, AbortSignal.timeout.bind(AbortSignal)];
-		window.setTimeout = (f, ms, ...rest) => later(f, f.name === 'showReady' ? 600000 : ms, ...rest);
-		AbortSignal.timeout = (ms) => timeout(10 * ms);
+		const later = setTimeout;
+		window.setTimeout = (f, ms, ...rest) => later(f, { showReady: 600000, giveUp: 10 * ms }[f.name] ?? ms, ...rest);
 	}`)
+	s.beforeEveryPage("be like Safari 15", likeSafari15)
 	v.signIn(s.tab, "door@example.org")
 	s.open(doorPages + "/scanner")
 	s.untilText("the list is loaded", "#list-state", "Offline list")

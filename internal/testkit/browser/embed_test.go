@@ -134,3 +134,16 @@ func TestWalletIsConfirmedInAFrame(t *testing.T) {
 	frame.payInFrame()
 	frame.until("the frame confirms the payment", `window.confirming && document.querySelector('#new-tab').hidden`)
 }
+
+// Safari keeps no cookies in a frame before version 26.2.
+func TestEmbedWithoutCookiesShowsTheEvent(t *testing.T) {
+	shop, site, frame := embeddedShop(t)
+	frame.beforeEveryPage("refuse cookies", `Object.defineProperty(document, 'cookie', { get: () => '', set() {} })`)
+	frame.eval("load again", `void location.reload()`)
+	frame.until("the frame has the event, its prices and one button", `document.querySelector('.no-cookies') &&
+		/Moonlight Serenade[^]*from €45.00[^]*Continue in a new tab[^]*Stalls\s+€89.00/.test(document.body.innerText) &&
+		[...document.querySelectorAll('button, .button.main')].filter(button => button.offsetParent).length === 1`)
+	site.shoot("embed-without-cookies")
+	frame.pressWhenThere(".action .needs-tab a")
+	site.attach("page", shop.URL).until("the tab can join the queue", `document.querySelector('#join button')?.offsetParent`)
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/frontendtest"
+	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
@@ -24,6 +25,35 @@ func TestBrowserSolvesProofOfWork(t *testing.T) {
 	v.until("the frontend accepts the proof",
 		`document.querySelector('#queue, #seats') !== null && document.querySelector('#join') === null`)
 	v.wellBehaved()
+}
+
+// The padding of SHA-256 changes with the length of the challenge.
+func TestPuzzleIsSolvedForAnyLength(t *testing.T) {
+	v := visit(t, testShop(t, nil).URL, desktop)
+	v.open("/find")
+	source, err := page.StaticFiles.ReadFile("static/puzzle.js")
+	must(t, err)
+	v.eval("load the solver", strings.Replace(string(source), "export ", "", 1))
+	for length := range 130 {
+		challenge := strings.Repeat("c", length)
+		bits := 8 + 8*(length/129) // the last takes many tries
+		if work := eval[string](v, fmt.Sprintf("solve(%q, %d)", challenge, bits)); !queue.ValidProofOfWork(challenge, work, bits) {
+			t.Errorf("%s is no proof of %d bits for %d bytes", work, bits, length)
+		}
+	}
+}
+
+func TestWaitingRoomKeepsTheScreenOn(t *testing.T) {
+	s := testShop(t, nil)
+	s.PauseQueue()
+	v := visit(t, s.URL, phone)
+	v.beforeEveryPage("count wake locks", `window.locks = []; navigator.wakeLock.request = async () => locks[locks.push({ released: false }) - 1]`)
+	v.open("/e/" + *event)
+	v.do("join", click("#join button"))
+	v.until("the page says to stay", `document.querySelector('[data-show=near]')?.checkVisibility() && locks.length === 1`)
+	v.hears("*Your turn is near. Keep this page open and your screen on.*")
+	v.eval("the browser ends the lock", `void (locks[0].released = true)`)
+	v.until("the page asks again", `locks.length === 2`)
 }
 
 // TestPauseOfQueueIsShownLive checks that the waiting room page shows, without a reload, when the queue is paused and

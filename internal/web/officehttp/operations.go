@@ -2,6 +2,7 @@ package officehttp
 
 import (
 	"errors"
+	"io"
 	"net/http"
 	"reflect"
 	"strconv"
@@ -57,10 +58,27 @@ func (s *Service) serveOperation(row *organizer.Row) server.Handler {
 			return withRequestField(err, row, in.Elem())
 		}
 		if file, ok := out.Interface().(*organizer.File); ok {
-			return operation.SendFile(r.Writer, *file, s.cfg.Log)
+			return operation.SendFile(r.Writer, negotiate(r, *file), s.cfg.Log)
 		}
 		return r.JSON(http.StatusOK, out.Interface())
 	}
+}
+
+// negotiate sends a file of compressed JSON with a Content-Encoding to a caller that accepts only JSON. A browser then
+// decompresses it, which a script cannot do in Safari 15.
+func negotiate(r *server.Request, file organizer.File) organizer.File {
+	name, isCompressed := strings.CutSuffix(file.Name, ".json.gz")
+	if !isCompressed || r.Header.Get("Accept") != "application/json" {
+		return file
+	}
+	return organizer.File{Name: name + ".json", ContentType: "application/json", Write: func(w io.Writer) error {
+		r.Writer.Header().Set("Content-Encoding", "gzip")
+		err := file.Write(w)
+		if err != nil {
+			r.Writer.Header().Del("Content-Encoding") // the error is not compressed
+		}
+		return err
+	}}
 }
 
 var errStaffToken = apierror.New(http.StatusUnauthorized, "unauthenticated",

@@ -153,6 +153,11 @@ func accessibleAndSafe(t *testing.T, l *locale.Locale) {
 				t.Errorf("%s has %s: %s", state.Name, what, found)
 			}
 		}
+		for _, tag := range regexp.MustCompile(`<[^>]* required[ >][^<]*`).FindAllString(html, -1) {
+			if !strings.Contains(tag, " aria-invalid=") {
+				t.Errorf("%s: without aria-invalid, Firefox calls an untouched field invalid: %s", state.Name, tag)
+			}
+		}
 		missingvalue.Check(t, state.Name, "text/html", []byte(html))
 		unlabelled(t, state.Name, html)
 	}

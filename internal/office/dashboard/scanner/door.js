@@ -1,5 +1,6 @@
 // Decides scans: by the cluster if it answers, and otherwise by the last list. Keeps offline scans until they are sent.
 import { findCode, importKeys, isSigned, parse } from "./code.js";
+import { timeout } from "./timeout.js";
 import { verdictOf } from "./verdict.js";
 
 const answerWaitMs = 4000; // longer than the election of a new leader
@@ -212,9 +213,9 @@ export class Door extends EventTarget {
   async #loadList() {
     this.#listTriedAt = performance.now();
     try {
-      const response = await fetch(this.#api + "/door-list", { signal: AbortSignal.timeout(listMs) });
+      const response = await fetch(this.#api + "/door-list", { headers: { Accept: "application/json" }, signal: timeout(listMs) });
       if (!response.ok) return;
-      const list = await new Response(response.body.pipeThrough(new DecompressionStream("gzip"))).json();
+      const list = await response.json();
       await this.#useList(list);
       await stored("readwrite", (lists) => lists.put(list, this.#name));
       for (const scan of this.scans.slice(0, -sentKept).filter((scan) => this.#listKnows(scan) && !scan.problem)) {
@@ -238,7 +239,7 @@ export class Door extends EventTarget {
     let state = "offline", answer;
     try {
       const response = await fetch(this.#api + path, { method, body: body && JSON.stringify(body),
-        headers: { "Content-Type": "application/json" }, signal: AbortSignal.timeout(waitMs) });
+        headers: { "Content-Type": "application/json" }, signal: timeout(waitMs) });
       const json = await response.json(); // fails for the page of a proxy or of a captive portal
       const { ok, status } = response;
       if (status === 401 || status === 403 || json.error?.code === "not_found") {

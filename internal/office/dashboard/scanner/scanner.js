@@ -1,7 +1,8 @@
-// The scanner's page. door.js decides the scans, and readers.js gets the codes.
+// The scanner's page. door.js decides the scans, and camera.js and handscanner.js get the codes.
+import { startCamera } from "./camera.js";
 import { findCode } from "./code.js";
 import { Door } from "./door.js";
-import { listenToKeys, startCamera } from "./readers.js";
+import { listenToHandScanner } from "./handscanner.js";
 
 const $ = (selector) => document.querySelector(selector);
 const verdicts = { ...JSON.parse(document.body.dataset.verdicts), error: { Title: "Not checked" } };
@@ -277,10 +278,11 @@ function keepAwake() {
   if (!document.hidden) navigator.wakeLock?.request().catch(() => {});
 }
 document.addEventListener("visibilitychange", keepAwake);
+addEventListener("click", keepAwake); // Safari grants it only after a touch
 addEventListener("click", wakeAudio);
-addEventListener("keydown", wakeAudio);
+addEventListener("keydown", wakeAudio, true); // before the hand scanner's keys are stopped
 door.addEventListener("change", render);
-listenToKeys((codes) => check({ codes }));
+listenToHandScanner((codes) => check({ codes }));
 $("#insecure").hidden = isSecureContext;
 $("#camera").hidden = !navigator.mediaDevices;
 navigator.serviceWorker?.register("/dashboard/scanner/worker.js", { scope: location.pathname }).catch(() => {});

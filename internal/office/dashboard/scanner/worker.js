@@ -2,7 +2,8 @@
 // its own.
 const page = self.registration.scope;
 const folder = new URL(".", location).href;
-const files = ["scanner.css", "scanner.js", "door.js", "verdict.js", "code.js", "readers.js", "zxing-3.1.8.js", "zxing-3.1.8.wasm"];
+const files = ["scanner.css", "scanner.js", "door.js", "verdict.js", "code.js", "camera.js", "handscanner.js",
+  "timeout.js", "zxing-3.1.8.js", "zxing-3.1.8.wasm"];
 const addresses = [page, ...files.map((name) => folder + name)];
 const waitMs = 3000; // a venue's network more often hangs than fails
 
@@ -31,7 +32,9 @@ async function load(request, address) {
   if (!stored) return fetch(request);
   if (address.startsWith(folder + "zxing-")) return stored; // these names have a version
   try {
-    const response = await fetch(address, { signal: AbortSignal.timeout(waitMs) });
+    const controller = new AbortController();
+    setTimeout(() => controller.abort(), waitMs);
+    const response = await fetch(address, { signal: controller.signal });
     // Also after a session has ended, the stored page goes on. It asks for a new sign-in itself.
     if (!response.ok || response.redirected) return stored;
     await cache.put(address, response.clone());

@@ -23,7 +23,8 @@ function change(pressed) {
       show(new DOMParser().parseFromString(await response.text(), "text/html").getElementById("basket"));
       if (value === "add" && response.ok) field("cash").focus();
     } catch {
-      const problem = Object.assign(document.createElement("p"), { className: "notice bad", role: "alert" });
+      const problem = Object.assign(document.createElement("p"), { className: "notice bad" });
+      problem.setAttribute("role", "alert");
       problem.textContent = "The basket could not be changed. Try again, or reload the page.";
       basket().querySelector(".notice")?.remove();
       basket().prepend(problem);

@@ -1,16 +1,6 @@
-// The check against bots. A proof of work finds a number for which SHA-256(challenge:number) starts with enough zero bits.
+// The check against bots: a proof of work, or a captcha.
 import { $, announce, api, jitter, pause, retryAfter, t } from './live.js';
-
-async function solve(challenge, bits) {
-  const text = new TextEncoder(), zeros = async n => {
-    const hash = await crypto.subtle.digest('SHA-256', text.encode(`${challenge}:${n}`));
-    return Math.clz32(new DataView(hash).getUint32(0));
-  };
-  for (let n = 0; ; n += 512) {
-    const found = (await Promise.all(Array.from({ length: 512 }, (_, i) => zeros(n + i)))).findIndex(z => z >= bits);
-    if (found >= 0) return n + found;
-  }
-}
+import { solve } from './puzzle.js';
 
 // insist retries a request while the shop is busy or cannot be reached.
 export async function insist(...request) {
@@ -23,9 +13,9 @@ export async function insist(...request) {
 
 // answer returns the API's fields for the challenge of a form. A puzzle expires within minutes, so it is fetched only now.
 export async function answer(form) {
-  const url = crypto.subtle && form.elements.challenge?.dataset.url;
+  const url = form.elements.challenge?.dataset.url;
   const { value, bits } = url ? (await insist('GET', url)).body : {};
-  return value ? { challenge: value, work: String(await solve(value, bits)) } : { captcha: $('[name$=-response]', form)?.value };
+  return value ? { challenge: value, work: await solve(value, bits) } : { captcha: $('[name$=-response]', form)?.value };
 }
 
 export function showBusy(button) {

@@ -123,7 +123,7 @@ form?.addEventListener('submit', async e => {
   if (['promo', 'prices', 'time', 'edit'].includes(e.submitter?.value)) return;
   e.preventDefault();
   if (data.provider === 'stripe' && !stripe) return cannotLoad();
-  $$('input', form).forEach(input => input.removeAttribute('aria-invalid'));
+  for (const field of $$('[aria-invalid]', form)) field.setAttribute('aria-invalid', !field.validity.valid);
   if (!form.reportValidity()) return;
   setBusy(true);
   const checked = await stripe?.submit();
@@ -139,7 +139,7 @@ form?.addEventListener('submit', async e => {
 // A changed price type or add-on shows the new total at once.
 const update = $('#update-prices');
 if (update) {
-  for (const select of $$('select[name^=type-], select[name^=add-on-]')) select.addEventListener('change', () => form.requestSubmit(update));
+  for (const select of $$('select[name^=type-], select[name^=add-on-]')) select.addEventListener('change', () => update.click());
 }
 
 const unfinished = () => t('The payment is not complete. Your seats stay reserved: press Pay to try again.');
@@ -169,7 +169,7 @@ async function pay(secret, method) {
 $('#promo')?.addEventListener('keydown', e => {
   if (e.key !== 'Enter') return;
   e.preventDefault();
-  form.requestSubmit($('#apply-promo'));
+  $('#apply-promo').click();
 });
 
 // In test mode, the card number and the list of test cases are two ways to choose the same thing.

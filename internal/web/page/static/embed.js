@@ -5,7 +5,7 @@
   const frame = document.createElement('iframe');
   frame.src = `${shop}/e/${encodeURIComponent(event)}${lang ? `?lang=${encodeURIComponent(lang)}` : ''}`;
   frame.title = title || 'Tickets';
-  frame.allow = 'payment';
+  frame.allow = 'payment; screen-wake-lock';
   frame.style.cssText = 'display:block;width:100%;height:40rem;border:0';
   let asked, page;
   const resize = () => { if (asked) frame.style.height = `${Math.min(asked.height, asked.fit ? innerHeight : Infinity)}px`; };

@@ -35,7 +35,11 @@ export function announce(text) {
 export const newKey = () => [...crypto.getRandomValues(new Uint8Array(16))].map(b => b.toString(16).padStart(2, '0')).join('');
 
 // readTimeout ends a GET on a dead connection, as after a change of network, so that polling goes on.
-export const readTimeout = () => AbortSignal.timeout?.(40000);
+export function readTimeout() {
+  const controller = new AbortController();
+  setTimeout(() => controller.abort(), 40000);
+  return controller.signal;
+}
 
 // api sends a request and returns {ok, status, body}. Status 0 means that no response of a frontend arrived, so the
 // request may have taken effect. That includes a proxy's own 502, 503 or 504.

@@ -37,12 +37,30 @@ function announcePosition({ ahead, wait_min_ms: low, wait_max_ms: high }) {
   if (high) announce(t('Estimated wait: {time}.', { time: range(low, high) }));
 }
 
+// A phone suspends a page that is not on its screen, and the visitor would miss their turn.
+const NEAR_MS = 5 * 60e3, NEAR_AHEAD = 500; // the second counts while the wait is unknown
+function showNear({ ahead, wait_min_ms: low }) {
+  const note = $('[data-show=near]'), isNear = ahead >= 0 && (low ? low <= NEAR_MS : ahead <= NEAR_AHEAD);
+  if (!note?.hidden || !isNear) return;
+  note.hidden = false;
+  announce(note.textContent);
+}
+
+// Safari grants the wake lock only after a touch, and every browser ends it when the page is hidden.
+let wakeLock;
+async function keepAwake() {
+  if (document.hidden || !$('.waiting') || wakeLock?.released === false) return;
+  wakeLock = await navigator.wakeLock?.request().catch(() => {});
+}
+
 function show(entry) {
   announcePosition(entry);
+  showNear(entry);
+  keepAwake();
   const put = (name, text) => $$(`[data-show=${name}]`).forEach(e => { e.textContent = text; });
   put('ahead', entry.ahead >= 0 ? count(entry.ahead) : '…');
   put('wait', range(entry.wait_min_ms, entry.wait_max_ms));
-  put('connection', t('You keep your position if you reload or close this page.'));
+  put('connection', t('You keep your position if you reload this page or come back later. Have it open when your turn comes.'));
   entry.tiers.forEach((tier, i) => {
     const price = $(`[data-tier-price="${i}"]`), available = $(`[data-tier-available="${i}"]`);
     if (price && tier.price_minor) price.textContent = money(tier.price_minor, root().dataset);
@@ -205,6 +223,7 @@ document.addEventListener('change', e => {
   playSound();
 });
 
+addEventListener('click', keepAwake);
 addEventListener('visibilitychange', () => { if (!document.hidden && Date.now() - updated > 5000) wait(Math.random() * 500); });
 document.documentElement.classList.add('polling'); // hides the warning that this script has not started
 readEntry();

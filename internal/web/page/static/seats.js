@@ -266,7 +266,7 @@ function choose(s) {
   if (readOnly) return notYet();
   if (!s.available) return say(`${s.name}: ${availability(s)}`);
   say(t('{section} has no numbered seats. A ticket costs {price}.', { section: s.name, price: price(venue.tiers[s.tier].price_minor) }),
-    t('Reserve {tickets}', { tickets: fields.count.selectedOptions[0].text }), () => form.requestSubmit());
+    t('Reserve {tickets}', { tickets: fields.count.selectedOptions[0].text }), () => $('.find button', form).click());
 }
 
 function open(s, options) {

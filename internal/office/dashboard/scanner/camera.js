@@ -1,6 +1,4 @@
-// The two ways in which a code arrives: the camera and a hand scanner. Each calls onCode with a list of readings.
-import { findCode } from "./code.js";
-
+// Reads codes with the camera.
 const zxing = new URL("zxing-3.1.8", import.meta.url).href;
 const frameSideMax = 720; // pixels; enough for a code that fills an eighth of the image
 const forgetMs = 1500; // a code counts again once it has been out of view for this long
@@ -56,37 +54,4 @@ async function readFrame(video, context) {
     { formats: ["QRCode"], maxNumberOfSymbols: 4 });
   const distance = ({ position: { topLeft: a, bottomRight: b } }) => Math.hypot(a.x + b.x - width, a.y + b.y - height);
   return found.filter((one) => one.isValid).sort((a, b) => distance(a) - distance(b)).map((one) => one.text);
-}
-
-// listenToKeys recognises a hand scanner, wherever the focus is. Such a scanner presses the keys of a US keyboard, or of
-// the layout to which it was set, and the device may have another. So there are two readings: the positions of the keys,
-// and the characters that they produce. The signature tells which is right.
-export function listenToKeys(onCode) {
-  const pauseMs = 400, burstMin = 20, burstMax = 400;
-  let positions = "", characters = "", field, before, timer;
-  function finish(endKey) {
-    const codes = [...new Set([positions, characters].map(findCode).filter(Boolean))];
-    // No person types so much without a pause, except perhaps into a field.
-    const scanned = codes.length > 0 || characters.length >= (field ? burstMax / 4 : burstMin);
-    if (scanned) {
-      endKey?.preventDefault();
-      if (field) field.value = before;
-      onCode(codes.length > 0 ? codes : [characters]);
-    }
-    positions = characters = "";
-  }
-  addEventListener("keydown", (event) => {
-    const position = /^(?:Key|Digit|Numpad)(.)$/.exec(event.code)?.[1] ?? "";
-    const character = event.key?.length === 1 ? event.key : "";
-    if (event.key === "Enter" || event.key === "Tab") return finish(event);
-    if (event.repeat || position + character === "") return;
-    if (positions + characters === "") {
-      field = event.target.matches?.("input:not([type=radio], [type=checkbox])") ? event.target : undefined;
-      before = field?.value;
-    }
-    positions = (positions + position).slice(-burstMax);
-    characters = (characters + character).slice(-burstMax);
-    clearTimeout(timer);
-    timer = setTimeout(finish, pauseMs); // some scanners send no Enter
-  }, true);
 }
