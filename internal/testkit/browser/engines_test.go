@@ -136,10 +136,9 @@ func BenchmarkPuzzle(b *testing.B) {
 		for (let i = 0; i < 4; i++) tries += await solve(challenge.slice(1) + i, 18) - 1e12 + 1;
 		const own = (performance.now() - start) / tries;
 		start = performance.now();
-		for (let n = 0; n < 2 ** 16; n += 512) {
-			await Promise.all(Array.from({ length: 512 }, (_, i) => crypto.subtle.digest('SHA-256', text.encode(challenge + ':' + (n + i)))));
-		}
-		return [own, (performance.now() - start) / 2 ** 16];
+		const zeros = async n => Math.clz32(new DataView(await crypto.subtle.digest('SHA-256', text.encode(challenge + ':' + n))).getUint32(0));
+		for (let n = 0; n < 2 ** 18; n += 512) await Promise.all(Array.from({ length: 512 }, (_, i) => zeros(n + i)));
+		return [own, (performance.now() - start) / 2 ** 18];
 	})()`
 	url := testShop(b, nil).URL + "/find"
 	for _, engine := range []string{"chromium", "webkit", "firefox"} {

@@ -11,14 +11,15 @@ function compress(s, view, at) {
   for (let i = 0; i < 16; i++) w[i] = view.getInt32(at + 4 * i);
   for (let i = 16; i < 64; i++) {
     const x = w[i - 15], y = w[i - 2];
-    w[i] = w[i - 16] + w[i - 7] + ((x >>> 7 | x << 25) ^ (x >>> 18 | x << 14) ^ x >>> 3) + ((y >>> 17 | y << 15) ^ (y >>> 19 | y << 13) ^ y >>> 10);
+    w[i] = w[i - 16] + w[i - 7] + ((x >>> 7 | x << 25) ^ (x >>> 18 | x << 14) ^ x >>> 3) + ((y >>> 17 | y << 15) ^ (y >>> 19 | y << 13) ^ y >>> 10) | 0;
   }
   for (let i = 0; i < 64; i++) {
     const t = h + K[i] + w[i] + ((e >>> 6 | e << 26) ^ (e >>> 11 | e << 21) ^ (e >>> 25 | e << 7)) + (e & f ^ ~e & g) | 0;
     const u = ((a >>> 2 | a << 30) ^ (a >>> 13 | a << 19) ^ (a >>> 22 | a << 10)) + (a & b ^ a & c ^ b & c) | 0;
     h = g; g = f; f = e; e = d + t | 0; d = c; c = b; b = a; a = t + u | 0;
   }
-  s[0] += a; s[1] += b; s[2] += c; s[3] += d; s[4] += e; s[5] += f; s[6] += g; s[7] += h;
+  s[0] = s[0] + a | 0; s[1] = s[1] + b | 0; s[2] = s[2] + c | 0; s[3] = s[3] + d | 0;
+  s[4] = s[4] + e | 0; s[5] = s[5] + f | 0; s[6] = s[6] + g | 0; s[7] = s[7] + h | 0;
 }
 
 // solve returns the digits of a number for which SHA-256(challenge:number) begins with bits zero bits, at most 32. All
@@ -29,17 +30,20 @@ export async function solve(challenge, bits) {
   bytes[end] = 128;
   view.setUint32(bytes.length - 4, 8 * end);
   const start = fractions(8, Math.sqrt), state = start.slice(), { port1, port2 } = new MessageChannel();
-  for (let tries = 1; ; tries++) {
-    state.set(start);
-    for (let at = 0; at < bytes.length; at += 64) compress(state, view, at);
-    if (Math.clz32(state[0]) >= bits) return String(1e12 + tries - 1);
-    for (let i = end - 1; ++bytes[i] > 57; i--) bytes[i] = 48;
-    // Lets the page draw. A timer would be slowed down in a hidden tab.
-    if (tries % 2 ** 14 === 0) {
-      await new Promise(done => {
-        port1.onmessage = done;
-        port2.postMessage(0);
-      });
+  const search = tries => {
+    while (tries--) {
+      for (let i = 0; i < 8; i++) state[i] = start[i];
+      for (let at = 0; at < bytes.length; at += 64) compress(state, view, at);
+      if (Math.clz32(state[0]) >= bits) return true;
+      for (let i = end - 1; ++bytes[i] > 57; i--) bytes[i] = 48;
     }
+  };
+  // The pauses let the page draw. A timer would be slowed down in a hidden tab.
+  while (!search(2 ** 15)) {
+    await new Promise(done => {
+      port1.onmessage = done;
+      port2.postMessage(0);
+    });
   }
+  return String.fromCharCode(...bytes.subarray(challenge.length + 1, end));
 }
