@@ -140,7 +140,7 @@ func (req *request) Snippets() (snippets struct{ Script, Frame string }) {
 		shop,
 	)
 	snippets.Frame = fmt.Sprintf(
-		`<iframe src=%q title="Tickets" allow="payment" style="width: 100%%; height: 90vh; border: 0"></iframe>`, shop)
+		`<iframe src=%q title="Tickets" allow="payment; screen-wake-lock" style="width: 100%%; height: 90vh; border: 0"></iframe>`, shop)
 	return snippets
 }
 

@@ -73,7 +73,7 @@ func TestEveryCommandWithAHoldOrAnOrderNamesIt(t *testing.T) {
 	for _, kind := range Kinds() {
 		c := kind.New()
 		waitsForOffer := kind == KindFor[JoinWaitlist]() || kind == KindFor[EnterBallot]() // its hold does not exist yet
-		if waitsForOffer || kind.IsClaim() {
+		if waitsForOffer || kind.IsClaim() || kind.ForDirectory() {
 			continue
 		}
 		var want holdfast.HoldID

@@ -52,7 +52,8 @@ func TestTheGeneratorsSetEveryField(t *testing.T) {
 	}
 	commands := rapid.Custom(anyCommand)
 	results := rapid.Custom(result)
-	for seed := 0; seed < 200 || missing > 0 && seed < 5000; seed++ {
+	// A few fields are valid in one of some thousand commands, and each new kind changes which seeds find them.
+	for seed := 0; seed < 200 || missing > 0 && seed < 100_000; seed++ {
 		note(reflect.ValueOf(commands.Example(seed)))
 		kinds := command.Kinds() // rapid prefers the first kinds
 		note(reflect.ValueOf(commandtest.Of(kinds[seed%len(kinds)], uint64(seed))))
