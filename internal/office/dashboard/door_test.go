@@ -47,6 +47,34 @@ func TestDoorStaffSeeWhoIsInAndOnlyNames(t *testing.T) {
 	viewer.get(gala + "/scanner").want(http.StatusForbidden)
 }
 
+func TestTheDoorListIsPlainJSONToABrowser(t *testing.T) {
+	s := newSite(t)
+	s.sell(0, 1)
+	b := s.as(holdfast.RoleCheckIn)
+	for accept, want := range map[string]string{"application/json": `{"`, "*/*": "\x1f\x8b"} {
+		request, err := http.NewRequestWithContext(t.Context(), "GET", s.url+"/dashboard/api/events/gala/door-list", nil)
+		s.must(err)
+		request.Header.Set("Accept", accept)
+		response, err := b.http.Do(request) // it decodes a Content-Encoding
+		s.must(err)
+		body, err := io.ReadAll(response.Body)
+		s.must(errors.Join(err, response.Body.Close()))
+		if !strings.HasPrefix(string(body), want) {
+			t.Errorf("for %s the list is %.20q, want it to begin with %q", accept, body, want)
+		}
+	}
+}
+
+func TestASearchTriesTheSecondReadingOfAScan(t *testing.T) {
+	s := newSite(t)
+	order, err := s.client.GetOrder(t.Context(), s.event, s.sell(0, 1))
+	s.must(err)
+	b := s.as(holdfast.RoleOwner)
+	b.post(gala+"/orders", "query", "nothing", "alternative", order.Code.String()).want(200, "Jürgen")
+	b.post(gala+"/orders", "query", order.Code.String(), "alternative", "nothing").want(200, "Jürgen")
+	b.post(gala+"/orders", "query", "nothing").want(200).lacks("Jürgen")
+}
+
 // The scanner takes 401 and 403 for the end of its session, and goes on offline after a 503.
 func TestScanAtANodeThatIsBehindIsNotForbidden(t *testing.T) {
 	s := newSite(t)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
@@ -692,6 +693,7 @@ func (t *transcript) drawBallots(kim, lea guest, closes time.Time) {
 	kim.api("GET "+path+"/entry", "")
 	order := kim.pay(kim.api("POST "+path+"/offer", "").Hold().ID, `, "answers": {"terms": "yes"}`, card(7))
 	call(t.promoter, organizer.ListWinners, organizer.WinnersRequest{BallotRequest: request})
+	t.recordEmailProblem(lea.email, false)
 	call(t.promoter, organizer.FindEntrant,
 		organizer.EntrantSearch{BallotRequest: organizer.BallotRequest{EventRef: ref(lostBallot)}, Email: lea.email})
 	call(t.promoter, organizer.GetBallotRecord, request)
@@ -831,6 +833,8 @@ func (t *transcript) keepToutsOut() {
 		join("Uma Kern", "uma@example.org", "de", `"count": 2, "sections": [0]`)
 		join("Vic Moss", "vic@example.org", "en", `"count": 2, "sections": [0], "allow_split": true`)
 	})
+	t.recordEmailProblem("rex@tout.example", false)
+	t.recordEmailProblem("sam@tout.example", true)
 	waiting := call(t.promoter, organizer.ListWaitlist, organizer.WaitlistRequest{EventRef: ref(solstice.Event)}).Items
 	call(t.promoter, organizer.RemoveFromWaitlist, organizer.WaitlistEntryRef{EventRef: ref(solstice.Event), Entry: waiting[2].Entry})
 	group := call(t.promoter, organizer.FindBuyer, organizer.BuyerSearch{EventRef: ref(solstice.Event), Email: "Sam+x@tout.example"}).Group
@@ -848,4 +852,13 @@ func (t *transcript) keepToutsOut() {
 		call(t.promoter, organizer.RemoveFromWaitlist, organizer.WaitlistEntryRef{EventRef: ref(solstice.Event), Entry: waiting[1].Entry})
 	})
 	call(t.promoter, organizer.CancelEvent, cancellation)
+}
+
+// recordEmailProblem stands for a bounce of one of the promoter's emails, or a complaint about it.
+func (t *transcript) recordEmailProblem(address string, isComplaint bool) {
+	problem := &command.RecordEmailProblem{Organization: company.Promoter, Complaint: isComplaint,
+		Address: t.Vault.EmailHash(company.Promoter, email.MustParse(address))}
+	if err := conn.Of(t.worker).SubmitToDirectory(t.Context(), problem); err != nil {
+		t.Fatal(err)
+	}
 }
