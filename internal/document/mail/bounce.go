@@ -113,7 +113,7 @@ func ReadWebhook(body []byte) (n Notice) {
 				Token string `json:"holdfast_ref"`
 			} `json:"user-variables"`
 			Delivery struct {
-				Message string
+				Reply string `json:"message"` // of the receiving server
 			} `json:"delivery-status"`
 		} `json:"event-data"`
 	}
@@ -129,7 +129,7 @@ func ReadWebhook(body []byte) (n Notice) {
 	case hook.RecordType == "Bounce" && slices.Contains(postmarkFailures, hook.Type),
 		mailgun.Event == "failed" && mailgun.Severity == "permanent":
 		n.Kind = Bounce
-		n.Status = statusPattern.FindString(hook.Details + mailgun.Delivery.Message)
+		n.Status = statusPattern.FindString(hook.Details + mailgun.Delivery.Reply)
 	}
 	return n
 }

@@ -3083,7 +3083,7 @@ components:
     HistoryEntry:
       properties:
         at: {type: string, format: date-time}
-        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, email_requested, email_sent, email_failed, email_bounced, friend_emailed, friend_email_bounced, address_changed, details_changed, erased, reseated, transfer_started, transfer_cancelled, transferred, recalled, returned, return_withdrawn, exchanged, scanned_in, scanned_out, scan_refused and scan_undone.'}
+        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, email_requested, email_sent, email_failed, email_bounced, email_complaint, email_suppressed, friend_emailed, friend_email_bounced, address_changed, details_changed, erased, reseated, transfer_started, transfer_cancelled, transferred, recalled, returned, return_withdrawn, exchanged, scanned_in, scanned_out, scan_refused and scan_undone.'}
         text: {type: string, description: 'a few words of English, without the amount and the tickets'}
         amount: {$ref: '#/components/schemas/Money'}
         tickets: {items: {type: string}, type: array, description: names}

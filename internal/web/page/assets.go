@@ -1,6 +1,7 @@
 package page
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
@@ -12,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/tdewolff/minify/v2/js"
 
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
@@ -66,6 +69,13 @@ func codeLines(source string) string {
 // has its own instance of live.js, so a page with it must load no other module.
 const bundledScript = "queue.js"
 
+// minified returns a script with short names and without spaces. It uses no syntax that is newer than the oldest browsers.
+func minified(script string) ([]byte, error) {
+	var out bytes.Buffer
+	err := (&js.Minifier{Version: 2021}).Minify(nil, &out, strings.NewReader(script), nil)
+	return out.Bytes(), err
+}
+
 func newAssets(suffix string, l *locale.Locale, served map[string]asset) (*assets, error) {
 	a := &assets{locale: l, suffix: suffix, urls: map[string]string{}, served: served,
 		inlineFiles: map[string]*inlineFile{}}
@@ -102,7 +112,9 @@ func (a *assets) add(name string, depth int) error {
 		if err != nil {
 			return err
 		}
-		raw = []byte(codeLines(script))
+		if raw, err = minified(script); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
 	case path.Ext(name) == ".css":
 		raw = []byte(codeLines(source))
 	case path.Ext(name) == ".js":
