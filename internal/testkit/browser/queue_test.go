@@ -104,7 +104,8 @@ func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
 	v.until("the page polls the document", requests("/events/"+*event+"/queue")+` > 3`)
 	v.shoot("queue-shared")
 	v.hears("One moment … You're in the queue. The queue is paused. You keep your position. " +
-		"The queue continues from where it stopped. People ahead of you: 1.")
+		"The queue continues from where it stopped. People ahead of you: 1. " +
+		"Your turn is near. Keep this page open and your screen on.")
 	if n := eval[int](v, requests("/entry")+" + "+requests("/e/"+*event+"/queue")); n != 0 {
 		t.Errorf("%d personal requests while waiting", n)
 	}

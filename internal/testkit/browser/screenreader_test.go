@@ -136,7 +136,7 @@ func TestAPurchaseIsHeard(t *testing.T) {
 			}
 			v.open("/e/" + *event + "?lang=" + language)
 			v.do("join", click("#join button"))
-			hears("*People ahead of you: 0.", "*Personen vor Ihnen: 0.")
+			hears("*People ahead of you: 0. Your turn is near.*", "*Personen vor Ihnen: 0. Sie sind bald an der Reihe.*")
 
 			v.eval("wish for too much", `{
 				const { price, section } = wish.elements;
