@@ -195,7 +195,7 @@ func TestWebsiteAndItsSnippet(t *testing.T) {
 	f.lacks("embed.js")
 	f.send("embed", "a.example; script-src").wrong("embed", "neither any nor a site").
 		send("embed", "WWW.theatre.example\r\nhttp://old.example:81/tickets?a").saved().
-		is(200, `/static/embed.js" data-event="hamlet"`, "<iframe src=")
+		is(200, `/static/embed.js" data-event="hamlet"`, "<iframe src=", `/e/hamlet" title="Tickets"`)
 	b.file("hamlet").want(200, "embed: - https://www.theatre.example - http://old.example:81 ")
 	b.form(hamlet+"/edit/website").send("embed", "any").saved()
 	for _, path := range []string{"", "/edit", "/preview", "/scanner"} {

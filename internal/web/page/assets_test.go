@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 func TestTextsInScriptsAreServedAsWritten(t *testing.T) {
@@ -19,6 +21,16 @@ func TestTextsInScriptsAreServedAsWritten(t *testing.T) {
 		source := "// A comment.\n\n  /* Another. */\n  " + line
 		if got := codeLines(source); got != line {
 			t.Errorf("got %q, want %q", got, line)
+		}
+	}
+}
+
+func TestTheMinifiedScriptHasTheTextsOfAllItsModules(t *testing.T) {
+	a := newPages(t, Config{}).assets[locale.English]
+	script := string(a.served[path.Base(a.urls[bundledScript])].Plain)
+	for _, text := range []string{"Reconnecting. You keep your position.", "One moment …", "Something went wrong. Please try again."} {
+		if !strings.Contains(script, text) {
+			t.Errorf("the waiting room's script lacks %q", text)
 		}
 	}
 }
