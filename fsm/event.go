@@ -88,6 +88,7 @@ func (m *Machine) setSpec(e *event, spec *eventspec.Spec) {
 	e.version++
 	old := e.spec
 	e.spec = spec
+	e.rememberAllocationPeaks(old)
 	sameDays := func(a, b eventspec.Tier) bool { return a.Days == b.Days }
 	if !slices.Equal(e.dayEnds, spec.DayEnds()) || !slices.EqualFunc(old.Tiers, spec.Tiers, sameDays) && len(e.dayEnds) > 0 {
 		e.Life.ScansUnderOtherDays = e.scans.Last()

@@ -161,7 +161,7 @@ var waysToAPlace = []wayToAPlace{
 // A show has no days.
 const takeNoPlace = `extend release begin_payment sell cancel_payment set_price_types record_payment correct_payment cancel_invoice set_account
 	send_payment_link resend_payment_link cancel_payment_link
-	put_show set_sale put_image put_codes publish_event postpone_event change_venue cancel_event email_holders delete_event
+	put_show set_sale put_image put_codes publish_event postpone_event change_venue cancel_event email_holders delete_event put_deduction
 	open_queue join_batch draw start_session advance_queue set_queue leave_queue
 	join_waitlist leave_waitlist remove_from_waitlist claim_offer enter_ballot leave_ballot remind_winners decide_group
 	attach_payment fail_payment dispute report_bounce report_refunds subscribe retry_effect set_restore_epoch mark_refunded

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -30,6 +31,9 @@ type topicRecords struct {
 	AtLimit  networkHistory `cbor:"11,keyasint"`
 
 	PaymentLinks []paymentLink `cbor:"15,keyasint,omitempty"` // oldest first
+
+	AllocationPeaks []allocationPeak     `cbor:"16,keyasint,omitempty"`
+	Deductions      []holdfast.Deduction `cbor:"17,keyasint,omitempty"` // in the order in which they were entered
 }
 
 // serials are the latest numbers that an event has given out, starting at 1. They only rise, and they leave and return
@@ -74,6 +78,8 @@ func (e *topicRecords) withinLimits() bool {
 	return len(e.Life.Postponements) <= postponementsMax+1 &&
 		len(e.KeptOff.Allocated)+len(e.KeptOff.RemovedBlocks) <= keptOffMax &&
 		len(e.Refusals) <= refusalsMax &&
+		len(e.AllocationPeaks) <= eventspec.AllocationsMax &&
+		len(e.Deductions) <= holdfast.DeductionsMax &&
 		len(e.Cashiers) <= cashiersMax &&
 		len(e.PaymentLinks) <= holdfast.PaymentLinksMax &&
 		len(e.Receipts.Letterheads) <= letterheadsMax &&

@@ -46,6 +46,7 @@ var handlers = byKind(
 	newChangeHandler((*Machine).cancelEvent),
 	newChangeHandler((*Machine).emailHoldersOfEvent),
 	newChangeHandler((*Machine).allocate),
+	newChangeHandler((*Machine).putDeduction),
 	newHandler((*Machine).deleteEvent, (*Machine).fillDeleteEventResult),
 	withEventInResult(newHandler((*Machine).setSale, nil)),
 	newHandler((*Machine).putImage, nil),

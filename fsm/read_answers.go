@@ -288,12 +288,8 @@ var viewAnswers = query.Table(
 		return sv.Progress(c.Event), nil
 	}),
 
-	query.Answer(query.Statement, func(sv *StateView, c *query.Call, _ query.None) (statement view.Statement, _ error) {
-		for o := range sv.Orders(c.Event) {
-			c.Pause()
-			statement.AddOrder(&o, sv.event(c.Event).spec)
-		}
-		return statement, nil
+	query.Answer(query.Statement, func(sv *StateView, c *query.Call, _ query.None) (view.Statement, error) {
+		return sv.statement(c.Event, c.Pause), nil
 	}),
 	query.Answer(query.Affected, func(sv *StateView, c *query.Call, q query.AffectedRequest) (holdfast.Affected, error) {
 		return sv.Affected(c.Event, q.AllDates), nil

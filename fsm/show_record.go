@@ -32,8 +32,7 @@ type dateRecord struct {
 }
 
 func newDateRecord(show *eventspec.Show, d eventspec.Date) *dateRecord {
-	r := &dateRecord{Date: eventspec.Date{Venue: d.Venue, TimeZone: d.TimeZone, Plan: d.Plan, Prices: d.Prices,
-		Allocations: d.Allocations}}
+	r := &dateRecord{Date: d.Overrides()}
 	if plan := show.Plan(d.Plan); plan != nil {
 		r.Plan = *plan
 	}
@@ -191,17 +190,23 @@ func (s *state) updateOverrides(e *event, old, next *eventspec.Spec) {
 	}
 }
 
-// overrideNames has the next name of each tier and allocation that a record keeps, by its old name.
-type overrideNames struct{ tiers, allocations map[string]string }
+// overrideNames has the next name of each tier, price type and allocation that a record keeps, by its old name.
+type overrideNames struct{ tiers, priceTypes, allocations map[string]string }
 
 func newOverrideNames(old, next *eventspec.Spec) overrideNames {
 	names := overrideNames{
 		tiers:       map[string]string{},
+		priceTypes:  map[string]string{},
 		allocations: map[string]string{eventspec.PublicName: eventspec.PublicName},
 	}
 	for _, t := range old.Tiers {
 		if at := eventspec.IndexOfID(next.Tiers, t.ID); at >= 0 {
 			names.tiers[t.Name] = next.Tiers[at].Name
+		}
+	}
+	for _, t := range old.Prices.Types {
+		if at := eventspec.IndexOfID(next.Prices.Types, t.ID); at > 0 { // the first type has the tier's own price
+			names.priceTypes[t.Name] = next.Prices.Types[at].Name
 		}
 	}
 	for _, a := range old.Allocations {
@@ -218,9 +223,10 @@ func (names overrideNames) follow(r dateRecord) *dateRecord {
 	r.Date.Allocations = slices.Clone(r.Date.Allocations)
 	r.Plan.Allocations = slices.Clone(r.Plan.Allocations)
 	for i, own := range r.Date.Prices {
-		if names.tiers[own.Tier] == "" {
+		if names.tiers[own.Tier] == "" || own.PriceType != "" && names.priceTypes[own.PriceType] == "" {
 			return nil
 		}
+		r.Date.Prices[i].PriceType = names.priceTypes[own.PriceType]
 		r.Date.Prices[i].Tier = names.tiers[own.Tier]
 	}
 	for _, list := range [][]eventspec.Allocation{r.Date.Allocations, r.Plan.Allocations} {

@@ -340,6 +340,7 @@ func (s *state) scanView(e *event, slot scanSlot) (v holdfast.Scan, surplus bool
 	t := s.tickets.At(x.OfTicket)
 	v.Known = true
 	v.Seat = t.Seat
+	v.Tier = t.Tier
 	v.Type = t.Type
 	if x.GivenUp || x.Verdict != holdfast.ScanAlreadyIn && !v.Admitted() {
 		return v, surplus

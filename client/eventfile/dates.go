@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/slug"
 	"github.com/holdfast-db/holdfast/internal/input/suggest"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
@@ -26,14 +28,38 @@ type Date struct {
 	// When it ends.
 	Ends Time `yaml:"ends,omitempty" example:"2027-03-12 22:15"`
 	// Identifies this date in URLs and commands. Without it, a date that exists is recognized by its start, and a new
-	// one is named after the show and its start. So write it to change the start.
+	// one is named after the show, its start and any city of its own. So write it to change the start.
 	Name string `yaml:"name,omitempty" example:"hamlet-premiere"`
 	// Another venue than the show's. Without `time_zone` or `plan`, it has the show's.
 	Venue Venue `yaml:"venue,omitempty"`
-	// Other prices than the show's, by the names of its tiers. Price types that cost the same as the first follow them.
+	// Other prices than the show's, by the names of its tiers. Such a tier has none of the show's early prices. A price
+	// type keeps its price, unless a concession would then cost more than this one, or a surcharge less.
 	Prices map[string]Price `yaml:"prices,omitempty" example:"{Stalls: '59.00'}"`
+	// Prices of price types for the whole sale, by the name of the type and then that of the tier.
+	TypePrices map[string]map[string]Price `yaml:"type_prices,omitempty" example:"{child: {Stalls: '29.00'}}"`
+	// Prices that apply while a tier's `steps` last, by its name.
+	EarlyPrices map[string]Price `yaml:"early_prices,omitempty" example:"{Stalls: '49.00'}"`
+	// Other prices of add-ons, by their names.
+	AddOnPrices map[string]Price `yaml:"add_on_prices,omitempty" example:"{Parking: '12.00'}"`
+	// Other tax rates than the show's. Whether prices include the tax is the same for all dates.
+	Tax DateTax `yaml:"tax,omitempty"`
+	// When this date goes on sale to everyone. Presales and waiting rooms keep their distance from it. If the show has no
+	// schedule, the date gets one phase.
+	OnSale Time `yaml:"on_sale,omitempty" example:"2027-01-15 10:00"`
+	// Other door staff than the show's.
+	DoorStaff []string `yaml:"door_staff,omitempty" max:"DoorStaffMax" example:"[steward@example.org]"`
 	// List of further seats that are not on public sale on this date.
 	Allocations []DateAllocation `yaml:"allocations,omitempty"`
+}
+
+// DateTax has the tax rates of one date.
+type DateTax struct {
+	// Rate of the tax on tickets.
+	Percent Percent `yaml:"percent,omitempty" jsonschema:"required" example:"9"`
+	// Rate of the tax on fees.
+	Fees Percent `yaml:"fees,omitempty" default:"that of this date's tickets" example:"21"`
+	// Rate of the tax on add-ons.
+	AddOns Percent `yaml:"add_ons,omitempty" default:"that of this date's tickets" example:"21"`
 }
 
 // DateAllocation adds seats to an allocation on one date.
@@ -83,12 +109,12 @@ func (f *File) NameNewDates(taken []string) {
 	}
 }
 
-// freeName returns a name such as hamlet-2027-03-12-1930. It gets a number if it is taken, or belongs to a date of the
-// file that starts at another time by now.
+// freeName returns a name such as hamlet-2027-03-12-1930, or hamlet-2027-03-12-1930-leeds for a date with its own city. It
+// gets a number if it is taken, or belongs to a date of the file that starts at another time by now.
 func (f *File) freeName(date *eventspec.Date, taken []string) string {
 	starts := date.Starts
 	show := cmp.Or(asName(f.Spec.ShowName()), f.Spec.Name)
-	at := timezone.In(starts.UnixMs, cmp.Or(date.TimeZone, f.Spec.TimeZone.Name)).Format("-2006-01-02-1504")
+	at := f.nameSuffix(date)
 	for n, suffix := 2, at; ; n++ {
 		name := show[:min(len(show), holdfast.NameBytesMax-len(suffix))] + suffix
 		hasMoved := func(d eventspec.Date) bool { return d.Name == name && d.Starts.UnixMs != starts.UnixMs }
@@ -97,6 +123,20 @@ func (f *File) freeName(date *eventspec.Date, taken []string) string {
 		}
 		suffix = fmt.Sprint(at, "-", n)
 	}
+}
+
+func (f *File) nameSuffix(date *eventspec.Date) string {
+	const cityBytesMax = 16
+	at := timezone.In(date.Starts.UnixMs, cmp.Or(date.TimeZone, f.Spec.TimeZone.Name)).Format("-2006-01-02-1504")
+	return strings.TrimSuffix(at+"-"+slug.Make(date.Venue.City, cityBytesMax), "-")
+}
+
+var generatedName = regexp.MustCompile(`(-\d{4}-\d\d-\d\d-\d{4}(-.*?)??)(-\d+)?$`)
+
+// HasOutdatedName reports whether a date has a name as NameNewDates makes them, but with another start or city.
+func (f *File) HasOutdatedName(date *eventspec.Date) bool {
+	suffix := generatedName.FindStringSubmatch(date.Name)
+	return suffix != nil && suffix[0] != f.nameSuffix(date) && suffix[1] != f.nameSuffix(date)
 }
 
 // asName returns the name of a show if an event could have it too, and otherwise "".
@@ -155,10 +195,12 @@ func (f *reader) readDate(event *Event, in *Date, listed map[string]eventspec.Se
 	out.Doors = f.timeIn(zone, in.Doors, field+".doors")
 	out.Starts = f.timeIn(zone, in.Starts, field+".starts")
 	out.Ends = f.timeIn(zone, in.Ends, field+".ends")
-	for _, tier := range slices.Sorted(maps.Keys(in.Prices)) {
-		at := field + ".prices." + tier
-		f.tierNamed(tier, at)
-		out.Prices = append(out.Prices, eventspec.TierPrice{Tier: tier, PriceMinor: f.price(in.Prices[tier], at)})
+	out.OnSale = f.timeIn(zone, in.OnSale, field+".on_sale")
+	out.DoorStaff = lowerCase(in.DoorStaff)
+	out.Prices = f.readDatePrices(in, field)
+	f.readLinked(&in.Tax, &out.Tax, field+".tax")
+	if out.Tax.Tickets.Set && !f.spec.PaymentRules.Enabled() {
+		f.addError(field+".tax.percent", "the show takes no payments, so it has no tax")
 	}
 
 	plan, known := listed[in.Venue.Plan]
@@ -184,6 +226,56 @@ func (f *reader) readDate(event *Event, in *Date, listed map[string]eventspec.Se
 	out.Allocations = part.readSeatsOfAllocations(in.Allocations)
 	f.errs = append(f.errs, part.errs...)
 	return out
+}
+
+func lowerCase(texts []string) (lower []string) {
+	for _, text := range texts {
+		lower = append(lower, strings.ToLower(text))
+	}
+	return lower
+}
+
+func (f *reader) readDatePrices(in *Date, field string) (all []eventspec.TierPrice) {
+	read := func(prices map[string]Price, key string, like eventspec.TierPrice) {
+		for _, tier := range slices.Sorted(maps.Keys(prices)) {
+			at := field + "." + key + "." + tier
+			f.tierNamed(tier, at)
+			like.Tier = tier
+			like.PriceMinor = f.price(prices[tier], at)
+			all = append(all, like)
+		}
+	}
+	read(in.Prices, "prices", eventspec.TierPrice{})
+	read(in.AddOnPrices, "add_on_prices", eventspec.TierPrice{})
+	for _, name := range slices.Sorted(maps.Keys(in.TypePrices)) {
+		read(in.TypePrices[name], "type_prices."+name, eventspec.TierPrice{PriceType: name})
+	}
+	read(in.EarlyPrices, "early_prices", eventspec.TierPrice{Early: true})
+	return all
+}
+
+// formatDatePrice puts one of a date's prices into its list.
+func formatDatePrice(out *Date, own eventspec.TierPrice, s *eventspec.Spec) {
+	with := func(prices map[string]Price) map[string]Price {
+		if prices == nil {
+			prices = map[string]Price{}
+		}
+		prices[own.Tier] = formatMinor(own.PriceMinor, s.Currency)
+		return prices
+	}
+	switch {
+	case own.PriceType != "":
+		if out.TypePrices == nil {
+			out.TypePrices = map[string]map[string]Price{}
+		}
+		out.TypePrices[own.PriceType] = with(out.TypePrices[own.PriceType])
+	case own.Early:
+		out.EarlyPrices = with(out.EarlyPrices)
+	case slices.ContainsFunc(s.Tiers, func(t eventspec.Tier) bool { return t.AddOn && t.Name == own.Tier }):
+		out.AddOnPrices = with(out.AddOnPrices)
+	default:
+		out.Prices = with(out.Prices)
+	}
 }
 
 // SavedPlanName returns what a show calls its copy of a saved venue's plan.
@@ -252,11 +344,11 @@ func (f *File) Describe() Event {
 			Venue: Venue{TimeZone: d.TimeZone, Plan: d.Plan}}
 		formatLinked(&date.Venue, &d.Venue, f.Spec.Currency)
 		for _, own := range d.Prices {
-			if date.Prices == nil {
-				date.Prices = map[string]Price{}
-			}
-			date.Prices[own.Tier] = formatMinor(own.PriceMinor, f.Spec.Currency)
+			formatDatePrice(&date, own, &f.Spec)
 		}
+		formatLinked(&date.Tax, &d.Tax, f.Spec.Currency)
+		date.OnSale = formatTime(d.OnSale)
+		date.DoorStaff = d.DoorStaff
 		if len(d.Allocations) > 0 {
 			date.Allocations = formatSeatsOfAllocations(new(show.SharedOn(&d)), d.Allocations)
 		}

@@ -102,6 +102,8 @@ type Event struct {
 	AddOns []AddOn `yaml:"add_ons,omitempty"`
 	// List of the doors that scanners can be set to. Without it, door staff type any name.
 	Entrances []Entrance `yaml:"entrances,omitempty" max:"EntrancesMax"`
+	// Email addresses of the team members with the role check-in who may scan here and see the guest list. Without it, all may.
+	DoorStaff []string `yaml:"door_staff,omitempty" max:"DoorStaffMax" example:"[steward@example.org]"`
 	// List of fields that buyers fill in at the checkout. The answers are encrypted and erased with the buyer's name.
 	Questions []Question `yaml:"questions,omitempty"`
 	// How buyers pay. Without this block the event cannot be paid for on holdfast's pages. A free event needs none.
@@ -137,7 +139,7 @@ type Tier struct {
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Stalls"`
 	// Keeps its tickets with it when `name` changes. Without it, a new name is a new entry.
 	ID string `yaml:"id,omitempty" example:"stalls"`
-	// One line about it, which buyers read if the event has no numbered seats.
+	// One line about it, such as what a package includes. Buyers read it beside the price and on their tickets.
 	Description string `yaml:"description,omitempty" example:"Entry on all three days"`
 	// The days that its tickets are for, or `[all]`. Each ticket counts against the capacity of each of them.
 	Days []string `yaml:"days,omitempty" default:"[all]" example:"[Saturday, Sunday]"`
@@ -163,6 +165,7 @@ func (f *reader) readEvent(in *Event) {
 	s := &f.spec
 	s.Currency = holdfast.Currency(in.Currency)
 	s.HideStock = !in.ShowStock
+	s.DoorStaff = lowerCase(in.DoorStaff)
 	saved := f.fillSavedVenue(in.Organization, &in.Venue, "venue")
 	f.readTimeZone(in.Venue.TimeZone)
 	f.readLinked(in, s, "")
@@ -204,6 +207,7 @@ func Describe(spec *eventspec.Spec) Event {
 		AddOns:      formatAddOns(s),
 		Entrances:   formatEntrances(s),
 		ShowStock:   !s.HideStock,
+		DoorStaff:   s.DoorStaff,
 	}
 	formatLinked(&out, s, s.Currency)
 	formatDetails(&out, s)

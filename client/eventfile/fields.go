@@ -29,6 +29,9 @@ type link struct{ file, spec any }
 // linksOf returns the links of a struct of the file. Both arguments are pointers.
 func linksOf(file, spec any) []link {
 	switch f := file.(type) {
+	case *DateTax:
+		s := spec.(*eventspec.DateTax)
+		return []link{{&f.Percent, &s.Tickets}, {&f.Fees, &s.Fees}, {&f.AddOns, &s.AddOns}}
 	case *Event:
 		s := spec.(*eventspec.Spec)
 		return []link{

@@ -34,6 +34,7 @@ type surprises struct {
 	texts    []string
 	more     int
 	sections lookalikes
+	overlaps overlaps
 }
 
 func (s *surprises) add(format string, args ...any) {
@@ -45,10 +46,14 @@ func (s *surprises) add(format string, args ...any) {
 }
 
 func (s *surprises) list() []string {
-	if s.more == 0 {
-		return s.texts
+	texts := slices.Clip(s.texts)
+	if overlap := s.overlaps.String(); overlap != "" {
+		texts = slices.Insert(texts, 0, overlap)
 	}
-	return append(slices.Clip(s.texts), fmt.Sprintf("and %d more", s.more))
+	if s.more > 0 {
+		texts = append(texts, fmt.Sprintf("and %d more", s.more))
+	}
+	return texts
 }
 
 // lookalikes maps folded names to their first spelling.
@@ -74,6 +79,7 @@ func (s *surprises) checkTiers(tiers []eventspec.Tier) {
 
 func (s *surprises) checkSection(sec *eventspec.Section) {
 	s.checkName(&s.sections, "sections", sec.Name)
+	s.overlaps.add(sec)
 	seats := 0
 	var rows lookalikes
 	for i := range sec.Rows {

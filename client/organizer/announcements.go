@@ -37,6 +37,7 @@ type Announcement struct {
 	// The email for one of the orders, in the shop's language and without the buyer's name. Empty if nobody gets one.
 	Subject string `json:"subject,omitempty"`
 	Text    string `json:"text,omitempty"`
+	HTML    string `json:"html,omitempty"`
 }
 
 // EmailHolders emails your own words to each person who holds a ticket of one date, once, and returns all such emails. That

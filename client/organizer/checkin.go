@@ -80,6 +80,7 @@ type Scan struct {
 	Message   string    `json:"message"` // the verdict in a few words of English
 	Ticket    string    `json:"ticket,omitempty"`
 	Seat      string    `json:"seat,omitempty"`
+	Category  string    `json:"category,omitempty"` // the price category, unless the seat's section has its name
 	PriceType string    `json:"price_type,omitempty"`
 	Door      string    `json:"door"`
 	Author    string    `json:"author,omitempty"` // who has scanned, as in the audit log
@@ -199,6 +200,7 @@ type DoorTicket struct {
 	Tier               int    `json:"tier,omitempty"` // see Entrance
 	Days               []int  `json:"days,omitempty"` // it enters once on each of these days, from 0; absent: once in all
 	Seat               string `json:"seat"`
+	Category           string `json:"category,omitempty"` // the price category, unless the seat's section has its name
 	PriceType          string `json:"price_type,omitempty"`
 	Door               string `json:"door,omitempty"`  // where it entered; empty unless it is inside
 	Since              int64  `json:"since,omitempty"` // when it entered, in Unix seconds, rounded down to a minute

@@ -43,7 +43,8 @@
 // # Export data
 //
 //   - Keep another system in sync: [ListOrders], [ListOrderChanges], [ListAllOrderChanges], [CreateWebhook]
-//   - Report and account: [GetReport], [GetCashReport], [GetStatement], [GetLedger], [ExportLedger]
+//   - Report and account: [GetReport], [GetCashReport], [GetStatement], [ExportStatement], [SetDeduction],
+//     [ListAllocations], [GetLedger], [ExportLedger]
 //
 // # Manage the organization
 //

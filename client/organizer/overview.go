@@ -56,7 +56,8 @@ type Overview struct {
 	Status    string            `json:"status"`
 	Currency  holdfast.Currency `json:"currency"`
 	Orders    int               `json:"orders"`
-	Available int               `json:"available"`
+	Available int               `json:"available"` // without those on hold
+	OnHold    int               `json:"on_hold"`   // unsold tickets that allocations keep off sale; "held" counts those in baskets
 	Blocked   int               `json:"blocked"`
 	view.Figures
 
@@ -100,7 +101,7 @@ type Alert struct {
 }
 
 // Capacity returns the number of seats that are not blocked.
-func (o *Overview) Capacity() int { return o.Total.Taken() + o.Total.Held + o.Available }
+func (o *Overview) Capacity() int { return o.Total.Taken() + o.Total.Held + o.OnHold + o.Available }
 
 // QueueFigures describes the waiting room. The shard does not record how long each visitor waited, so rates and times are
 // estimated from periodic samples of the queue's counters. A wait begins when the visitor joins or at the draw,

@@ -5,6 +5,8 @@ import "time"
 // FindOrders searches all events of the organization, the newest first, and forgives mistakes of spelling. A code or a
 // whole address is looked up in an index. For any other text, one request reads about 50,000 orders or 200 events. If
 // events are left, the response has a cursor for them, even without items, as it has after a full page. It uses POST to keep buyers' names out of URLs.
+//
+// Without a text and a state it lists the latest orders first: all of one event, or else 25 of the 40 newest events in memory.
 var FindOrders = define[FindRequest, FoundOrders](Row{Name: "findOrders", Route: "POST /orders/search",
 	Roles: OrderReaders, Command: "order search",
 	Summary: "Find a caller's orders in all events, by name, address, code or seat",

@@ -21,21 +21,81 @@ type StatementRequest struct {
 }
 
 // Statement is a settlement statement, in minor units. Amounts that lower the result are negative. So each of face_value,
-// gross_sales, gross and net is the sum of the amounts before it, from the previous one of these four on.
+// gross_sales, gross and net is the sum of the amounts before it, from the previous one of these four on. Those at the top are
+// the box office's, and add_ons has its own.
 type Statement struct {
 	Title    string            `json:"title"`
 	Currency holdfast.Currency `json:"currency"`
-	Dates    []StatementDate   `json:"dates"` // by their start
+	Seller   string            `json:"seller,omitempty"`
+	At       time.Time         `json:"at"`             // when it was made, in the time zone of the first date
+	Test     bool              `json:"test,omitempty"` // no real payments were taken
+	Dates    []StatementDate   `json:"dates"`          // by their start
 	view.Statement
 }
 
 // StatementDate is one date's share of a statement.
 type StatementDate struct {
-	Event      string    `json:"event"` // its name
-	Starts     time.Time `json:"starts,omitzero"`
-	Tickets    int       `json:"tickets"`
-	GrossMinor int64     `json:"gross_minor"`
-	NetMinor   int64     `json:"net_minor"`
+	Event     string    `json:"event"` // its name
+	Starts    time.Time `json:"starts,omitzero"`
+	TimeZone  string    `json:"time_zone,omitempty"`
+	City      string    `json:"city,omitempty"`
+	Venue     string    `json:"venue,omitempty"`
+	Cancelled bool      `json:"cancelled,omitempty"`
+	view.Statement
+}
+
+// ExportStatement downloads what GetStatement returns. That of a show has the sum, and then each date.
+var ExportStatement = define[StatementExport, File](Row{Name: "exportStatement", Route: "GET /events/{event}/statement/export",
+	Roles: FigureReaders, Command: "report statement-file", TakesShow: true,
+	Summary: "Download the settlement statement as a PDF or a spreadsheet",
+	Example: "holdfast report statement-file hamlet --dates all --type pdf > hamlet.pdf",
+})
+
+// StatementExport names a statement and a format.
+type StatementExport struct {
+	StatementRequest
+	Format string `json:"-" query:"format" cli:"type" help:"pdf, which is the default, xlsx or csv"`
+}
+
+// SetDeduction enters a cost that the statement takes off the net box office, in place of one with the same name. Without an
+// amount, a percentage and an amount per ticket, it removes that. A date can have 32, and may be over. It is safe to repeat.
+var SetDeduction = define[DeductionRequest, Statement](Row{Name: "setDeduction", Route: "POST /events/{event}/deductions",
+	Roles: Owners, Command: "report deduct", TakesShow: true,
+	Summary: "Enter or remove a deduction of the settlement statement",
+	Example: `holdfast report deduct hamlet-2027-03-12-1930 --name "Hall rent" --amount 1500.00
+holdfast report deduct hamlet --dates all --name Royalties --percent 4.2`,
+})
+
+// DeductionRequest describes a deduction. It is the sum of the parts that are given.
+type DeductionRequest struct {
+	EventRef
+	Dates     string `json:"dates,omitempty" help:"all: on each date of the show that is not cancelled"`
+	Name      string `json:"name" cli:",required" help:"what the statement calls it"`
+	Amount    string `json:"amount,omitempty" help:"a fixed amount, such as 1500.00"`
+	Percent   string `json:"percent,omitempty" help:"a percentage of the net box office, such as 4.2"`
+	PerTicket string `json:"per_ticket,omitempty" help:"an amount for each paid ticket that was neither refunded nor exchanged"`
+}
+
+// ListAllocations lists what each allocation holds, has issued and has released, on each date of the event's show that is not
+// cancelled. The shard adds up all orders for it.
+var ListAllocations = define[EventRef, AllocationList](Row{Name: "listAllocations", Route: "GET /events/{event}/allocations",
+	Roles: FigureReaders, Command: "event allocations", TakesShow: true,
+	Summary: "List the held, issued and released tickets of each date and allocation",
+	Columns: "event name held issued released",
+})
+
+// AllocationList is ordered by the start of the dates.
+type AllocationList struct {
+	Items []DateAllocation `json:"items"`
+}
+
+// DateAllocation is an allocation on one date.
+type DateAllocation struct {
+	Event string `json:"event"` // the date's name
+	Label string `json:"label"` // its start and venue, in English
+	view.HoldLine
+	ReleaseAt *time.Time `json:"release_at,omitempty"` // in the venue's time zone
+	CanChange bool       `json:"can_change"`           // neither is the date over, nor has the release come
 }
 
 // ListAttention lists the events of the organization that have a problem which only staff can solve.

@@ -19,7 +19,7 @@ func TestOrderSell(t *testing.T) {
 	}
 	s.prints(exitUsage, "not a payment method", sell("--by", "payment")...)
 	s.prints(exitUsage, "105.45", sell("--by", "cash", "--total", "98.00")...)
-	s.prints(exitOK, " 0 held", "event", "watch", "paid", "--once")
+	s.prints(exitOK, " 0 in baskets", "event", "watch", "paid", "--once")
 
 	cash := field(t, s.must(sell("--by", "cash", "--total", "105.45", "--key", "k")...), "order")
 	if again := field(t, s.must(sell("--by", "cash", "--total", "105.45", "--key", "k")...), "order"); again != cash {

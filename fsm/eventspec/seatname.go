@@ -430,3 +430,16 @@ func (p *seatParser) end(text string, before []namePart, part namePart) {
 		p.group(rest, parts)
 	}
 }
+
+// Category returns the name of the tier in which a ticket was sold, if the name of its seat's section does not say it already.
+// It is empty otherwise, and for an add-on.
+func (l *Layout) Category(seat holdfast.SeatIndex, tier holdfast.TierIndex) string {
+	name, _ := l.SeatName(seat)
+	if int(tier) >= len(l.spec.Tiers) || len(l.spec.Tiers) == 1 {
+		return ""
+	}
+	if t := &l.spec.Tiers[tier]; !t.AddOn && !strings.EqualFold(t.Name, name.Section) {
+		return t.Name
+	}
+	return ""
+}

@@ -32,27 +32,6 @@ type Show struct {
 	Dates []Date        `cbor:"3,keyasint,omitempty"`
 }
 
-// Date is one date of a show: its name, its times, and its overrides. An override that is zero means the show's value.
-type Date struct {
-	Name     string      `cbor:"1,keyasint,omitzero"`
-	Doors    LocalTime   `cbor:"2,keyasint,omitzero"`
-	Starts   LocalTime   `cbor:"3,keyasint,omitzero"`
-	Ends     LocalTime   `cbor:"4,keyasint,omitzero"`
-	Venue    Venue       `cbor:"5,keyasint,omitzero"`
-	TimeZone string      `cbor:"6,keyasint,omitzero"` // IANA name
-	Plan     string      `cbor:"7,keyasint,omitzero"` // name of one of Show.Plans
-	Prices   []TierPrice `cbor:"8,keyasint,omitempty"`
-	// Allocations adds seats of the date's seating plan to the show's allocations of these names, or with PublicName puts
-	// them on public sale.
-	Allocations []Allocation `cbor:"9,keyasint,omitempty"`
-}
-
-// TierPrice is a date's own price of a tier. Price types that cost the same as the first one follow it.
-type TierPrice struct {
-	Tier       string `cbor:"1,keyasint,omitzero"`
-	PriceMinor int64  `cbor:"2,keyasint,omitzero"`
-}
-
 // Plan returns the seating plan of this name, or nil.
 func (s *Show) Plan(name string) *SeatingPlan {
 	if i := slices.IndexFunc(s.Plans, func(p SeatingPlan) bool { return p.Name == name }); i >= 0 {
@@ -100,6 +79,10 @@ func (s *Show) SharedOn(d *Date) Spec {
 // shares memory with s and d.
 func (s *Show) Event(d *Date) Spec {
 	e := s.SharedOn(d).withSeats(d.Allocations).withPrices(d.Prices).withoutUnusedTiers()
+	e.PaymentRules = e.PaymentRules.withTax(d.Tax)
+	if len(d.DoorStaff) > 0 {
+		e.DoorStaff = d.DoorStaff
+	}
 	e.Name = d.Name
 	e.Details.Show = s.Spec.ShowName()
 	e.Details.Doors = d.Doors
@@ -112,7 +95,7 @@ func (s *Show) Event(d *Date) Spec {
 		e.editSaleTimes(func(t SaleTime) { t.Time.Local = "" })
 	}
 	e.ResolveTimes()
-	return e
+	return e.withOnSale(d.OnSale)
 }
 
 // SameShared reports whether two shared descriptions say the same. Their times of a date do not count.
@@ -123,24 +106,6 @@ func SameShared(a, b Spec) bool {
 	b.TimeZone.Release = a.TimeZone.Release
 	b.ResolveTimes()
 	return Equal(a, b)
-}
-
-func (s Spec) withPrices(prices []TierPrice) Spec {
-	if len(prices) == 0 {
-		return s
-	}
-	s.Tiers = slices.Clone(s.Tiers)
-	s.Prices.Types = edited(s.Prices.Types, func(t *PriceType) { t.TierMinor = slices.Clone(t.TierMinor) })
-	for _, own := range prices {
-		i := indexOf(s.Tiers, own.Tier)
-		for _, t := range s.Prices.Types {
-			if i < len(t.TierMinor) && t.TierMinor[i] == s.Tiers[i].PriceMinor {
-				t.TierMinor[i] = own.PriceMinor
-			}
-		}
-		s.Tiers[i].PriceMinor = own.PriceMinor
-	}
-	return s
 }
 
 // withSeats returns a spec whose allocations have further seats. Those leave any other allocation.
@@ -184,6 +149,13 @@ func (s *Show) Allocate(d Date, seats []holdfast.SeatIndex, name string) (Date, 
 	}
 	d.Allocations = slices.DeleteFunc(layout.WithAllocations(lists).Allocations, func(a Allocation) bool { return len(a.Spans) == 0 })
 	return d, shared.validateSeatsOf(d.Allocations)
+}
+
+// AllocationsOn returns the allocation of each seat on a valid show's date. Seats and allocations are numbered as in the
+// fresh layout of SharedOn.
+func (s *Show) AllocationsOn(d *Date) []holdfast.AllocationIndex {
+	e := s.SharedOn(d).withSeats(d.Allocations)
+	return e.FreshLayout().Allocations(&e)
 }
 
 func (s Spec) withoutUnusedTiers() Spec {
@@ -303,17 +275,6 @@ func (s *Show) ValidateParts() error {
 		}
 	}
 	return nil
-}
-
-func (d *Date) validateOverrides(shared *Spec) error {
-	priced := map[string]bool{}
-	for _, own := range d.Prices {
-		if indexOf(shared.Tiers, own.Tier) < 0 || priced[own.Tier] || own.PriceMinor < 0 || own.PriceMinor > PriceMinorMax {
-			return invalid("prices", "%q is not a tier, appears twice, or has no valid price", own.Tier)
-		}
-		priced[own.Tier] = true
-	}
-	return shared.validateSeatsOf(d.Allocations)
 }
 
 // validateSeatsOf checks lists of seats that are meant for the event's allocations of the same names.

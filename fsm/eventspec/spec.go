@@ -69,6 +69,8 @@ type Spec struct {
 	// Personalized puts a name on each ticket, which the door checks and only staff can change. It overrides Transfers and
 	// Resale: see TransferRules, ResaleRules and AskedQuestions.
 	Personalized bool `cbor:"50,keyasint,omitzero"`
+	// DoorStaff has the email addresses of the users with the role check-in who work at the event. Empty means all of them.
+	DoorStaff []string `cbor:"51,keyasint,omitempty"`
 }
 
 // HoldRules are an event's time limits and seat limits for holds. A field that is 0 takes its default, if it has one.
@@ -113,7 +115,7 @@ type Tier struct {
 	PerOrderMax uint8 `cbor:"4,keyasint,omitzero"`
 	// Removed during the sale, but kept so that tier indexes stay valid.
 	Removed bool `cbor:"5,keyasint,omitzero"`
-	// Description is one line that buyers read in the ticket list, of at most DetailMax characters.
+	// Description is one line that buyers read beside its price and on its tickets, of at most DetailMax characters.
 	Description string `cbor:"6,keyasint,omitzero"`
 	// Days has the days that it is for. Without any, a ticket is for all days, and an add-on is used once.
 	Days holdfast.DaySet `cbor:"7,keyasint,omitzero"`
@@ -176,6 +178,24 @@ type Allocation struct {
 	Release LocalTime `cbor:"4,keyasint,omitzero"`
 	// ID stays when the allocation is renamed. It is optional in a written spec: see Spec.WithIDs.
 	ID string `cbor:"5,keyasint,omitzero"`
+}
+
+// Size returns the number of its seats and standing tickets.
+func (a *Allocation) Size() (units uint32) {
+	for _, span := range a.Spans {
+		units += span.Last - span.First + 1
+	}
+	return units
+}
+
+// IsOnHold reports whether an allocation keeps its unsold tickets off sale at a Unix time in milliseconds. That of accessible
+// seats does not: they are on sale to the people who need them.
+func (s *Spec) IsOnHold(a holdfast.AllocationIndex, nowMs int64) bool {
+	if a == holdfast.Public || a == s.Accessible.Allocation {
+		return false
+	}
+	release := s.Allocations[a-1].Release
+	return !release.IsSet() || nowMs < release.UnixMs
 }
 
 // Span is an inclusive range of seats in one row, by zero-based position. In a general-admission section it is a range
@@ -308,7 +328,7 @@ func (s *Spec) validateFields() error {
 		return err
 	}
 	return cmp.Or(s.validateAddOns(), s.validateDays(), s.validateEntrances(), s.validateQuestions(),
-		s.validateChargeStep(), s.validateIDs())
+		s.validateChargeStep(), s.validateIDs(), validateDoorStaff(s.DoorStaff))
 }
 
 func (r *HoldRules) validate() error {

@@ -111,6 +111,7 @@ type Scan struct {
 	// the result of a command.
 	Known       bool           `cbor:",omitzero"`
 	Seat        SeatIndex      `cbor:",omitzero"`
+	Tier        TierIndex      `cbor:",omitzero"` // in which it was sold
 	Type        PriceTypeIndex `cbor:",omitzero"`
 	InvoiceOpen bool           `cbor:",omitzero"`
 }

@@ -61,13 +61,14 @@ var statusVerdicts = map[TicketStatus]Verdict{
 
 // DoorTicket is what a door needs to know about a ticket. It has no personal data.
 type DoorTicket struct {
-	Ref    TicketRef // what its current code says
-	Seat   SeatIndex
-	Type   PriceTypeIndex `cbor:",omitzero"`
-	AddOn  bool           `cbor:",omitzero"`
-	Tier   TierIndex      `cbor:",omitzero"` // of its current seat
-	Days   DaySet         `cbor:",omitzero"` // as in Ticket
-	Status TicketStatus
+	Ref      TicketRef // what its current code says
+	Seat     SeatIndex
+	Type     PriceTypeIndex `cbor:",omitzero"`
+	AddOn    bool           `cbor:",omitzero"`
+	Tier     TierIndex      `cbor:",omitzero"` // of its current seat
+	SoldTier TierIndex      `cbor:",omitzero"` // in which it was sold
+	Days     DaySet         `cbor:",omitzero"` // as in Ticket
+	Status   TicketStatus
 	// TransferredVersion is the version that the ticket got when it was last transferred, or 0.
 	TransferredVersion uint32 `cbor:",omitzero"`
 	InvoiceOpen        bool   `cbor:",omitzero"` // it enters, but is not paid for yet
@@ -84,7 +85,7 @@ func (o *Order) AtDoor(t Ticket, tier TierIndex) DoorTicket {
 
 // AtDoor is Order.AtDoor for a caller that has no Order.
 func (t Ticket) AtDoor(ref TicketRef, tier TierIndex, invoiceOpen bool) DoorTicket {
-	return DoorTicket{Ref: ref, Seat: t.Seat, Type: t.Type, AddOn: t.AddOn, Tier: tier, Days: t.Days, Status: t.Status,
+	return DoorTicket{Ref: ref, Seat: t.Seat, Type: t.Type, AddOn: t.AddOn, Tier: tier, SoldTier: t.Tier, Days: t.Days, Status: t.Status,
 		InvoiceOpen: invoiceOpen, TransferredVersion: t.TransferredVersion, Inside: t.Inside, Door: t.Door, ScannedAt: t.ScannedAt}
 }
 

@@ -65,6 +65,16 @@ type Event struct {
 // IsPast reports whether the event is over or cancelled.
 func (e *Event) IsPast() bool { return e.Over || e.Spec.Status == eventspec.StatusCancelled }
 
+// OnHold returns how many of the available tickets the allocations keep off sale at a Unix time in milliseconds.
+func (e *Event) OnHold(nowMs int64) (tickets int) {
+	for a, available := range e.AvailableByAllocation {
+		if e.Spec.IsOnHold(holdfast.AllocationIndex(a), nowMs) {
+			tickets += available
+		}
+	}
+	return min(tickets, e.Available.Total.Tickets) // at a festival, the allocations share the room of its days
+}
+
 // CodesHidden reports whether Spec lacks promotion codes or invited addresses, because the caller's role may not see them.
 // Such a Spec is not valid, so that it cannot replace the whole one by mistake.
 func (e *Event) CodesHidden() bool {

@@ -8,10 +8,36 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// Statement is a settlement statement: what one date, or several, has earned at the box office. It is a sum of the
-// orders' ledgers, in minor units. Amounts that lower the result are negative, so each subtotal is the sum of the
-// amounts above it, beginning with the previous subtotal.
+// Statement is a settlement statement: what one date, or several, has earned. It is a sum of the orders' ledgers, in minor
+// units. Amounts that lower the result are negative.
 type Statement struct {
+	// Proceeds are those of the box office: tickets, and the money that belongs to no add-on, such as fees per order.
+	Proceeds
+	AddOns       Proceeds `json:"add_ons"`
+	RevenueMinor int64    `json:"revenue_minor"` // the gross of the box office and of the add-ons
+	// OpenInvoicesMinor is the part of the revenue that buyers have yet to pay.
+	OpenInvoicesMinor int64     `json:"open_invoices_minor"`
+	Taxes             []TaxLine `json:"taxes,omitempty"` // the revenue by tax rate, the highest first
+
+	Deductions  []DeductionLine `json:"deductions,omitempty"`
+	SettleMinor int64           `json:"settle_minor"` // the net box office after the deductions
+
+	Capacity int        `json:"capacity"` // seats and standing tickets; 0 for a cancelled date
+	Blocked  int        `json:"blocked"`
+	Holds    []HoldLine `json:"holds,omitempty"` // the allocations, without that of accessible seats
+	// These count tickets, and no add-ons: Paid + Comps − Refunded − Exchanged = Tickets.
+	Paid      int `json:"paid"`
+	Comps     int `json:"comps"` // tickets that cost nothing
+	Refunded  int `json:"refunded"`
+	Exchanged int `json:"exchanged"`
+	Tickets   int `json:"tickets"`
+	Valid     int `json:"valid"`    // tickets that admit someone: none that is disputed, returned, or for a cancelled date
+	Attended  int `json:"attended"` // tickets that were checked in
+}
+
+// Proceeds lead from the face value to the net. Each subtotal is the sum of the amounts above it, beginning with the previous
+// subtotal.
+type Proceeds struct {
 	// Prices lists what was sold at face value, without orders that were never paid. Complimentary tickets have the price 0.
 	Prices []PriceLine `json:"prices"`
 
@@ -24,25 +50,15 @@ type Statement struct {
 	RefundsMinor     int64 `json:"refunds_minor"`
 	ExchangesMinor   int64 `json:"exchanges_minor"` // tickets given in exchange; those that replace them are sales
 	ChargebacksMinor int64 `json:"chargebacks_minor"`
-	GrossMinor       int64 `json:"gross_minor"` // subtotal: the revenue
+	GrossMinor       int64 `json:"gross_minor"` // subtotal
 
 	BookingFeesMinor int64 `json:"booking_fees_minor"` // those left in the gross, without their tax
 	TaxMinor         int64 `json:"tax_minor"`          // all tax in the gross, on prices and on fees
-	NetMinor         int64 `json:"net_minor"`          // net box office
-
-	// These count tickets, and no add-ons: Paid + Comps − Refunded − Exchanged = Tickets.
-	Paid      int `json:"paid"`
-	Comps     int `json:"comps"` // tickets that cost nothing
-	Refunded  int `json:"refunded"`
-	Exchanged int `json:"exchanged"`
-	Tickets   int `json:"tickets"`
-
-	OpenInvoicesMinor int64 `json:"open_invoices_minor"` // the part of the gross that buyers have yet to pay
+	NetMinor         int64 `json:"net_minor"`          // subtotal
 }
 
 // PriceLine counts the tickets or add-ons of one kind and price.
 type PriceLine struct {
-	AddOn       bool   `json:"add_on,omitempty"`
 	Tier        string `json:"tier"`
 	PriceType   string `json:"price_type,omitempty"`
 	PriceMinor  int64  `json:"price_minor"`
@@ -50,124 +66,308 @@ type PriceLine struct {
 	AmountMinor int64  `json:"amount_minor"`
 }
 
-func comparePriceLines(a, b PriceLine) int {
-	return cmp.Or(compareModes(a.AddOn, b.AddOn), cmp.Compare(b.PriceMinor, a.PriceMinor), cmp.Compare(a.Tier, b.Tier),
-		cmp.Compare(a.PriceType, b.PriceType))
+// TaxLine is the part of the revenue that has one tax rate.
+type TaxLine struct {
+	TaxBps     uint16 `json:"tax_bps"` // in basis points
+	GrossMinor int64  `json:"gross_minor"`
+	TaxMinor   int64  `json:"tax_minor"` // included in the gross
 }
 
-func (s *Statement) addLine(line PriceLine) {
-	at, found := slices.BinarySearchFunc(s.Prices, line, comparePriceLines)
-	if !found {
-		s.Prices = slices.Insert(s.Prices, at, line)
-		return
-	}
-	s.Prices[at].Count += line.Count
-	s.Prices[at].AmountMinor += line.AmountMinor
-	if s.Prices[at].Count == 0 {
-		s.Prices = slices.Delete(s.Prices, at, at+1)
-	}
+// DeductionLine is a holdfast.Deduction with what it comes to. In a sum of dates whose terms differ, it has only the latter.
+type DeductionLine struct {
+	Name           string `json:"name"`
+	FixedMinor     int64  `json:"fixed_minor,omitempty"`
+	Bps            uint16 `json:"bps,omitempty"` // of the net box office, in basis points
+	PerTicketMinor int64  `json:"per_ticket_minor,omitempty"`
+	AmountMinor    int64  `json:"amount_minor"`
 }
 
-// AddOrder adds an order of the event that spec describes.
-func (s *Statement) AddOrder(o *holdfast.Order, spec *eventspec.Spec) {
-	var sum Statement
-	for _, entry := range o.Entries {
-		for _, part := range entry.Parts {
-			sum.addPart(o, entry.Kind, part, spec)
-		}
-	}
-	if o.InvoiceOpen {
-		sum.OpenInvoicesMinor = o.Balance.DueMinor
-	}
-	s.Add(&sum)
+// HoldLine counts the tickets of an allocation.
+type HoldLine struct {
+	Name   string `json:"name"`
+	Held   int    `json:"held"`   // unsold, and off public sale
+	Issued int    `json:"issued"` // sold or given away, before any release
+	// Released counts those that were given back since the event was published, or went on sale at the allocation's release.
+	Released int `json:"released"`
 }
 
-// addPart leaves the subtotals to Add.
-func (s *Statement) addPart(o *holdfast.Order, kind holdfast.LedgerEntryKind, part holdfast.LedgerPart,
-	spec *eventspec.Spec) {
-	amounts := part.Amounts
-	s.TaxMinor -= amounts.Tax()
-	s.BookingFeesMinor -= part.NetFeesMinor(o.Amounts.TaxIncludedMinor != 0)
-	isTicket := part.Kind == holdfast.PartTicket && !o.Tickets[part.Ticket-1].AddOn
-	switch kind {
-	case holdfast.LedgerSale:
-		s.addSale(o, part, +1, spec)
-	case holdfast.LedgerCaptureFailed, holdfast.LedgerInvoiceCancelled:
-		s.addSale(o, part, -1, spec)
-	case holdfast.LedgerChargeback, holdfast.LedgerChargebackReversed:
-		s.ChargebacksMinor += amounts.Total()
-	case holdfast.LedgerExchange:
-		s.ExchangesMinor += amounts.Total()
-		if isTicket {
-			s.Exchanged++
-		}
-	default:
-		s.RefundsMinor += amounts.Total()
-		if isTicket {
-			s.Refunded++
-		}
-	}
-}
-
-// addSale adds a part of a sale, or with the count -1 one that takes a sale back.
-func (s *Statement) addSale(o *holdfast.Order, part holdfast.LedgerPart, count int, spec *eventspec.Spec) {
-	amounts := part.Amounts
-	if part.Kind != holdfast.PartTicket && part.Kind != holdfast.PartOrderFee {
-		// A refund has booked this first. A failed payment takes it back, and the next payment books it again.
-		s.RefundsMinor += amounts.Total()
-		return
-	}
-	s.FeesAddedMinor += amounts.FeesMinor
-	s.TaxAddedMinor += amounts.TaxMinor
-	if part.Kind == holdfast.PartOrderFee {
-		s.DiscountsMinor += amounts.DiscountMinor
-		return
-	}
-	t := o.Tickets[part.Ticket-1]
-	line := PriceLine{AddOn: t.AddOn, Tier: spec.Tiers[t.Tier].Name, Count: count}
-	if !t.AddOn && int(t.Type) < len(spec.Prices.Types) {
-		line.PriceType = spec.Prices.Types[t.Type].Name
-	}
-	isComp := t.Amounts.Total() == 0
-	if !isComp {
-		line.PriceMinor = t.Amounts.PriceMinor
-		line.AmountMinor = amounts.PriceMinor
-		s.DiscountsMinor += amounts.DiscountMinor
-	}
-	s.addLine(line)
+// addTo adds a line to the one that compares equal in a sorted list, with the function add.
+func addTo[T any](lines []T, line T, compare func(a, b T) int, add func(sum *T) (isEmpty bool)) []T {
+	at, found := slices.BinarySearchFunc(lines, line, compare)
 	switch {
-	case t.AddOn:
-	case isComp:
-		s.Comps += count
-	default:
-		s.Paid += count
+	case !found:
+		return slices.Insert(lines, at, line)
+	case add(&lines[at]):
+		return slices.Delete(lines, at, at+1)
 	}
+	return lines
 }
 
-// Add adds another statement of the same currency.
-func (s *Statement) Add(other *Statement) {
-	for _, line := range other.Prices {
-		s.addLine(line)
-		s.FaceValueMinor += line.AmountMinor
+func (p *Proceeds) addLine(line PriceLine) {
+	p.FaceValueMinor += line.AmountMinor
+	p.Prices = addTo(p.Prices, line, func(a, b PriceLine) int {
+		return cmp.Or(cmp.Compare(b.PriceMinor, a.PriceMinor), cmp.Compare(a.Tier, b.Tier), cmp.Compare(a.PriceType, b.PriceType))
+	}, func(sum *PriceLine) bool {
+		sum.Count += line.Count
+		sum.AmountMinor += line.AmountMinor
+		return sum.Count == 0
+	})
+}
+
+func (s *Statement) addTax(line TaxLine) {
+	if line.GrossMinor == 0 && line.TaxMinor == 0 {
+		return
 	}
-	s.DiscountsMinor += other.DiscountsMinor
-	s.FeesAddedMinor += other.FeesAddedMinor
-	s.TaxAddedMinor += other.TaxAddedMinor
-	s.GrossSalesMinor = s.FaceValueMinor + s.DiscountsMinor + s.FeesAddedMinor + s.TaxAddedMinor
+	s.Taxes = addTo(s.Taxes, line, func(a, b TaxLine) int { return cmp.Compare(b.TaxBps, a.TaxBps) }, func(sum *TaxLine) bool {
+		sum.GrossMinor += line.GrossMinor
+		sum.TaxMinor += line.TaxMinor
+		return sum.GrossMinor == 0 && sum.TaxMinor == 0
+	})
+}
 
-	s.RefundsMinor += other.RefundsMinor
-	s.ExchangesMinor += other.ExchangesMinor
-	s.ChargebacksMinor += other.ChargebacksMinor
-	s.GrossMinor = s.GrossSalesMinor + s.RefundsMinor + s.ExchangesMinor + s.ChargebacksMinor
+func (p *Proceeds) add(other *Proceeds) {
+	for _, line := range other.Prices {
+		p.addLine(line)
+	}
+	p.DiscountsMinor += other.DiscountsMinor
+	p.FeesAddedMinor += other.FeesAddedMinor
+	p.TaxAddedMinor += other.TaxAddedMinor
+	p.RefundsMinor += other.RefundsMinor
+	p.ExchangesMinor += other.ExchangesMinor
+	p.ChargebacksMinor += other.ChargebacksMinor
+	p.BookingFeesMinor += other.BookingFeesMinor
+	p.TaxMinor += other.TaxMinor
+}
 
-	s.BookingFeesMinor += other.BookingFeesMinor
-	s.TaxMinor += other.TaxMinor
-	s.NetMinor = s.GrossMinor + s.BookingFeesMinor + s.TaxMinor
+func (s *Statement) setSubtotals() {
+	for _, p := range []*Proceeds{&s.Proceeds, &s.AddOns} {
+		p.GrossSalesMinor = p.FaceValueMinor + p.DiscountsMinor + p.FeesAddedMinor + p.TaxAddedMinor
+		p.GrossMinor = p.GrossSalesMinor + p.RefundsMinor + p.ExchangesMinor + p.ChargebacksMinor
+		p.NetMinor = p.GrossMinor + p.BookingFeesMinor + p.TaxMinor
+	}
+	s.RevenueMinor = s.GrossMinor + s.AddOns.GrossMinor
+	s.SettleMinor = s.NetMinor
+	for _, d := range s.Deductions {
+		s.SettleMinor += d.AmountMinor
+	}
+	s.Tickets = s.Paid + s.Comps - s.Refunded - s.Exchanged
+}
 
+// Add adds another statement of the same currency. Holds and deductions of the same name become one line.
+func (s *Statement) Add(other *Statement) {
+	s.Proceeds.add(&other.Proceeds)
+	s.AddOns.add(&other.AddOns)
+	for _, line := range other.Taxes {
+		s.addTax(line)
+	}
+	for _, line := range other.Deductions {
+		s.addDeduction(line)
+	}
+	for _, line := range other.Holds {
+		s.addHolds(line)
+	}
+	s.OpenInvoicesMinor += other.OpenInvoicesMinor
+	s.Capacity += other.Capacity
+	s.Blocked += other.Blocked
 	s.Paid += other.Paid
 	s.Comps += other.Comps
 	s.Refunded += other.Refunded
 	s.Exchanged += other.Exchanged
-	s.Tickets = s.Paid + s.Comps - s.Refunded - s.Exchanged
-	s.OpenInvoicesMinor += other.OpenInvoicesMinor
+	s.Valid += other.Valid
+	s.Attended += other.Attended
+	s.setSubtotals()
+}
+
+func (s *Statement) addDeduction(line DeductionLine) {
+	at := slices.IndexFunc(s.Deductions, func(d DeductionLine) bool { return d.Name == line.Name })
+	if at < 0 {
+		s.Deductions = append(s.Deductions, line)
+		return
+	}
+	sum := &s.Deductions[at]
+	sum.AmountMinor += line.AmountMinor
+	sum.FixedMinor += line.FixedMinor
+	if sum.Bps != line.Bps || sum.PerTicketMinor != line.PerTicketMinor {
+		*sum = DeductionLine{Name: sum.Name, AmountMinor: sum.AmountMinor}
+	}
+}
+
+func (s *Statement) addHolds(line HoldLine) {
+	at := slices.IndexFunc(s.Holds, func(h HoldLine) bool { return h.Name == line.Name })
+	if at < 0 {
+		s.Holds = append(s.Holds, line)
+		return
+	}
+	s.Holds[at].Held += line.Held
+	s.Holds[at].Issued += line.Issued
+	s.Holds[at].Released += line.Released
+}
+
+// StatementTally adds up the orders of one date. It is not safe for concurrent use.
+type StatementTally struct {
+	sum          Statement
+	spec         *eventspec.Spec
+	allocationOf []holdfast.AllocationIndex // by seat
+	holds        []HoldLine                 // by holdfast.AllocationIndex; a sold ticket counts as unsold until AddOrder
+	paying       int                        // the tickets on which Deduction.PerTicketMinor is due
+}
+
+// NewStatementTally returns a tally without orders, for the time nowMs. givenBack has the number of tickets that each of
+// spec.Allocations has lost.
+func NewStatementTally(spec *eventspec.Spec, layout *eventspec.Layout, stateOf func(holdfast.SeatIndex) holdfast.SeatState,
+	givenBack []int, nowMs int64) *StatementTally {
+	t := &StatementTally{spec: spec, allocationOf: layout.Allocations(spec), holds: make([]HoldLine, 1, 1+len(givenBack))}
+	for i, n := range givenBack {
+		t.holds = append(t.holds, HoldLine{Name: spec.Allocations[i].Name, Released: n})
+	}
+	t.sum.Capacity = spec.Capacity()
+	t.sum.Blocked = t.sum.Capacity // removed seats are blocked too, so all others are taken off
+	for seat, a := range t.allocationOf {
+		state := stateOf(holdfast.SeatIndex(seat))
+		switch {
+		case state == holdfast.Blocked || layout.IsAddOn(holdfast.SeatIndex(seat)):
+			continue
+		case spec.IsOnHold(a, nowMs):
+			t.holds[a].Held++
+		default:
+			t.holds[a].Released++
+		}
+		t.sum.Blocked--
+	}
+	return t
+}
+
+// AddOrder adds one of the date's orders.
+func (t *StatementTally) AddOrder(o *holdfast.Order) {
+	hasTickets := slices.ContainsFunc(o.Tickets, func(ticket holdfast.Ticket) bool { return !ticket.AddOn })
+	for _, entry := range o.Entries {
+		for _, part := range entry.Parts {
+			proceeds := &t.sum.Proceeds
+			if !hasTickets || part.Kind == holdfast.PartTicket && o.Tickets[part.Ticket-1].AddOn {
+				proceeds = &t.sum.AddOns
+			}
+			t.addPart(proceeds, o, entry.Kind, part)
+		}
+	}
+	if o.InvoiceOpen {
+		t.sum.OpenInvoicesMinor += o.Balance.DueMinor
+	}
+	for _, ticket := range o.Tickets {
+		if !ticket.AddOn {
+			t.countTicket(ticket, holdfast.WallMs(o.SoldAt))
+		}
+	}
+}
+
+func (t *StatementTally) countTicket(ticket holdfast.Ticket, soldAtMs int64) {
+	if ticket.Valid() {
+		t.sum.Valid++
+	}
+	if ticket.Used() {
+		t.sum.Attended++
+	}
+	a := t.allocationOf[ticket.Seat]
+	if ticket.SeatReturned || !t.spec.IsOnHold(a, soldAtMs) {
+		return
+	}
+	line := &t.holds[a]
+	line.Issued++
+	if line.Held > 0 {
+		line.Held--
+	} else {
+		line.Released--
+	}
+}
+
+func (t *StatementTally) addPart(p *Proceeds, o *holdfast.Order, kind holdfast.LedgerEntryKind, part holdfast.LedgerPart) {
+	amounts := part.Amounts
+	p.TaxMinor -= amounts.Tax()
+	p.BookingFeesMinor -= part.NetFeesMinor(o.Amounts.TaxIncludedMinor != 0)
+	rest, fees := part.Taxed()
+	t.sum.addTax(TaxLine{rest.TaxBps, rest.GrossMinor, rest.TaxMinor})
+	t.sum.addTax(TaxLine{fees.TaxBps, fees.GrossMinor, fees.TaxMinor})
+	switch kind {
+	case holdfast.LedgerSale:
+		t.addSale(p, o, part, +1)
+	case holdfast.LedgerCaptureFailed, holdfast.LedgerInvoiceCancelled:
+		t.addSale(p, o, part, -1)
+	case holdfast.LedgerChargeback, holdfast.LedgerChargebackReversed:
+		p.ChargebacksMinor += amounts.Total()
+	case holdfast.LedgerExchange:
+		p.ExchangesMinor += amounts.Total()
+		t.countEnd(o, part, &t.sum.Exchanged)
+	default:
+		p.RefundsMinor += amounts.Total()
+		t.countEnd(o, part, &t.sum.Refunded)
+	}
+}
+
+// countEnd raises a count if the part is that of a ticket.
+func (t *StatementTally) countEnd(o *holdfast.Order, part holdfast.LedgerPart, count *int) {
+	if part.Kind != holdfast.PartTicket || o.Tickets[part.Ticket-1].AddOn {
+		return
+	}
+	*count++
+	if o.Tickets[part.Ticket-1].Amounts.Total() != 0 {
+		t.paying--
+	}
+}
+
+// addSale adds a part of a sale, or with the count -1 one that takes a sale back.
+func (t *StatementTally) addSale(p *Proceeds, o *holdfast.Order, part holdfast.LedgerPart, count int) {
+	amounts := part.Amounts
+	if part.Kind != holdfast.PartTicket && part.Kind != holdfast.PartOrderFee {
+		// A refund has booked this first. A failed payment takes it back, and the next payment books it again.
+		p.RefundsMinor += amounts.Total()
+		return
+	}
+	p.FeesAddedMinor += amounts.FeesMinor
+	p.TaxAddedMinor += amounts.TaxMinor
+	if part.Kind == holdfast.PartOrderFee {
+		p.DiscountsMinor += amounts.DiscountMinor
+		return
+	}
+	ticket := o.Tickets[part.Ticket-1]
+	line := PriceLine{Tier: t.spec.Tiers[ticket.Tier].Name, Count: count}
+	if !ticket.AddOn && int(ticket.Type) < len(t.spec.Prices.Types) {
+		line.PriceType = t.spec.Prices.Types[ticket.Type].Name
+	}
+	isComp := ticket.Amounts.Total() == 0
+	if !isComp {
+		line.PriceMinor = ticket.Amounts.PriceMinor
+		line.AmountMinor = amounts.PriceMinor
+		p.DiscountsMinor += amounts.DiscountMinor
+	}
+	p.addLine(line)
+	switch {
+	case ticket.AddOn:
+	case isComp:
+		t.sum.Comps += count
+	default:
+		t.sum.Paid += count
+		t.paying += count
+	}
+}
+
+// Statement returns the result, with the date's deductions.
+func (t *StatementTally) Statement(deductions []holdfast.Deduction) Statement {
+	s := t.sum
+	s.setSubtotals()
+	for _, d := range deductions {
+		minor := d.AmountMinor + eventspec.Share(max(s.NetMinor, 0), int64(d.Bps), eventspec.BpsMax) + d.PerTicketMinor*int64(t.paying)
+		s.Deductions = append(s.Deductions, DeductionLine{Name: d.Name, FixedMinor: d.AmountMinor, Bps: d.Bps,
+			PerTicketMinor: d.PerTicketMinor, AmountMinor: -minor})
+	}
+	s.setSubtotals()
+	if t.spec.Status == eventspec.StatusCancelled {
+		s.Capacity = 0
+		s.Blocked = 0
+		return s
+	}
+	for a, line := range t.holds {
+		if index := holdfast.AllocationIndex(a); index != holdfast.Public && index != t.spec.Accessible.Allocation {
+			s.Holds = append(s.Holds, line)
+		}
+	}
+	return s
 }

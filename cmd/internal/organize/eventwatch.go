@@ -171,10 +171,10 @@ func drawOverview(w io.Writer, o organizer.Overview) {
 	if o.Total.OffSale > 0 {
 		fmt.Fprintf(w, "%d refunded and off sale, ", o.Total.OffSale)
 	}
-	fmt.Fprintf(w, "%d held, %d available; revenue %s\n\n", o.Total.Held, o.Available,
+	fmt.Fprintf(w, "%d in baskets, %d on hold, %d available; revenue %s\n\n", o.Total.Held, o.OnHold, o.Available,
 		console.Minor(o.Total.RevenueMinor, o.Currency))
 	for _, b := range o.Breakdowns {
-		console.Row(w, strings.ToUpper(b.By), "SOLD", "HELD", "AVAILABLE", "REVENUE")
+		console.Row(w, strings.ToUpper(b.By), "SOLD", "IN BASKETS", "AVAILABLE", "REVENUE")
 		for _, r := range b.Rows {
 			if r.MoneyOnly {
 				console.Row(w, r.Name, "", "", "", console.Minor(r.RevenueMinor, o.Currency))

@@ -1,6 +1,7 @@
 package organize
 
 import (
+	"fmt"
 	"io"
 	"strings"
 
@@ -12,17 +13,23 @@ import (
 func init() { screen(drawStatement) }
 
 func drawStatement(w io.Writer, s organizer.Statement) {
-	console.Row(w, "SOLD", "PRICE", "QUANTITY", "AMOUNT")
-	for _, line := range s.Prices {
-		console.Row(w, strings.TrimSuffix(line.Tier+", "+line.PriceType, ", "), console.Minor(line.PriceMinor, s.Currency),
-			line.Count, console.Minor(line.AmountMinor, s.Currency))
-	}
-	for _, line := range report.StatementLines(&s.Statement) {
-		if !line.IsSubtotal {
-			line.Text = "  " + line.Text
+	for i, part := range report.StatementParts(&s) {
+		row := func(text string, cells []string) {
+			all := []any{text}
+			for _, cell := range cells {
+				all = append(all, cell)
+			}
+			console.Row(w, all...)
 		}
-		console.Row(w, line.Text, "", "", console.Minor(line.Minor, s.Currency))
+		if i > 0 {
+			fmt.Fprintln(w)
+		}
+		row(strings.ToUpper(part.Title), strings.Split(strings.ToUpper(strings.Join(part.Columns, "\t")), "\t"))
+		for _, line := range part.Lines {
+			if !line.IsSubtotal {
+				line.Text = "  " + line.Text
+			}
+			row(line.Text, line.Texts(len(part.Columns)))
+		}
 	}
-	console.Row(w, "Tickets", "", s.Tickets, "")
-	console.Row(w, "  of them sold as comps", "", s.Comps, "")
 }

@@ -55,10 +55,6 @@ const useAnswer = "Answer"
 func (b *Brand) PrintedTexts(spec *eventspec.Spec) []string {
 	printed := *spec
 	printed.Details.Description = ""
-	printed.Tiers = slices.Clone(spec.Tiers)
-	for i := range printed.Tiers {
-		printed.Tiers[i].Description = ""
-	}
 	printed.Phases = nil
 	printed.Shapes = nil
 	printed.Prices.Steps = nil

@@ -1,6 +1,7 @@
 package locale
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -82,6 +83,11 @@ func (l *Locale) Date(t time.Time) string {
 func (l *Locale) Day(t time.Time) string {
 	return l.Text("{day} {month} {year}", "day", strconv.Itoa(t.Day()), "month", l.Text(t.Month().String()), "year",
 		strconv.Itoa(t.Year()))
+}
+
+// ShortMonth returns the first three letters of the month of a time, in its own time zone: Mar.
+func (l *Locale) ShortMonth(t time.Time) string {
+	return fmt.Sprintf("%.3s", l.Text(t.Month().String()))
 }
 
 // Month formats the month of a time, in its own time zone: March 2027.

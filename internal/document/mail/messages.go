@@ -34,6 +34,7 @@ type messageView struct {
 	Total        string
 	HasNewTotal  bool   // the total is no longer that of the first sale
 	TaxIncluded  string // empty means none
+	TaxName      string
 
 	FeeName, FeesIncluded string
 

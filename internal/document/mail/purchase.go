@@ -240,5 +240,6 @@ func (v *messageView) addBill(data *messageData) {
 	}
 	if bill.TaxIncludedMinor != 0 {
 		v.TaxIncluded = tr.Money(data.Money(bill.TaxIncludedMinor))
+		v.TaxName = eventinfo.TaxName(data.Spec.TimeZone.Name, tr)
 	}
 }

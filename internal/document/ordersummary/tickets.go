@@ -18,6 +18,7 @@ type Ticket struct {
 	Name                                 string // see TicketName
 	Label                                string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
 	PriceType                            string // empty for an add-on, and if the event has no price types
+	Category                             string // see eventspec.Layout.Category
 	SeatName                             eventspec.SeatName
 	IsWheelchairSpace, HasRestrictedView bool
 	location                             eventspec.SeatLocation
@@ -29,6 +30,7 @@ func NewTicket(layout *eventspec.Layout, code holdfast.OrderCode, t holdfast.Tic
 	if !t.AddOn {
 		out.PriceType = layout.PriceType(t.Type)
 	}
+	out.Category = layout.Category(t.Seat, t.Tier)
 	out.SeatName, _ = layout.SeatName(t.Seat)
 	out.location, _ = layout.SeatLocation(t.Seat)
 	out.IsWheelchairSpace = layout.IsWheelchairSpace(t.Seat)

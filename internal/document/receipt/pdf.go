@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/pdf"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
@@ -157,7 +158,7 @@ func (s *sheet) fact(name, value string) {
 }
 
 func (s *sheet) header(text string) {
-	s.row(label, text, s.l.Text("Tax rate"), s.l.Text("Net"), s.l.Text("Tax"), s.l.Text("Gross"))
+	s.row(label, text, s.l.Text("Tax rate"), s.l.Text("Net"), eventinfo.Capitalize(eventinfo.TaxName(s.r.TimeZone, s.l)), s.l.Text("Gross"))
 }
 
 func (s *sheet) amounts(style pdf.Style, text, rate string, t holdfast.Taxed) {

@@ -235,13 +235,18 @@ func (s *sheet) drawA4(t Printable) error {
 	seat := t.SeatFields(l)
 	y = drawFields(d, y-2, pdf.Style{Size: 18, Lines: 2}, seat[:min(1, len(seat))])
 	y = drawFields(d, y, pdf.Style{Size: 28}, seat[min(1, len(seat)):])
+	category := t.CategoryFields(l)
+	if t.Category != "" {
+		y = drawFields(d, y, pdf.Style{Size: 15}, category[:1])
+		category = category[1:]
+	}
 	holder := t.HolderFields(l)
 	if t.Holder != "" {
 		y = drawFields(d, y, pdf.Style{Size: 13, Lines: 3}, holder[:1])
 		holder = holder[1:]
 	}
 	y = drawFields(d, y, pdf.Style{Size: 11, Lines: 2}, holder)
-	for _, a := range t.Answers {
+	for _, a := range slices.Concat(category, t.Answers) {
 		if y < answersEnd {
 			y = drawFields(d, y, pdf.Style{Size: 11, Lines: 2}, []Field{a})
 		}

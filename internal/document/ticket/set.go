@@ -57,6 +57,7 @@ type Printable struct {
 	ordersummary.Ticket
 	Holder   string         // may be empty
 	NeedsID  bool           // it is personalized
+	Includes string         // the description of its price category
 	DayNames string         // the days that it is for, if the event lists any
 	Answers  []Field        // to the checkout's questions for each ticket
 	Price    holdfast.Money // zero, without a currency, for a friend, and if the ticket came from another date
@@ -91,6 +92,9 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 		}
 		p := Printable{Ticket: t, Holder: holder.Person.NameOn(t.Ticket), Code: codes[i], NeedsID: order.Spec.Personalized && !t.AddOn,
 			Reason: reasons[t.Status], DayNames: eventinfo.Days(order.Spec, t.Days)}
+		if int(t.Tier) < len(order.Spec.Tiers) { // a cached event may be older than the order
+			p.Includes = order.Spec.Tiers[t.Tier].Description
+		}
 		if holder.Only == 0 {
 			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}
 		}
@@ -223,6 +227,11 @@ func (t Printable) HolderFields(l *locale.Locale) []Field {
 		{"type", l.Text("Ticket type"), t.PriceType},
 		{"place", l.Text("Seat type"), strings.Join(place, ", ")},
 	})
+}
+
+// CategoryFields returns the price category and its description, as far as the ticket has them.
+func (t Printable) CategoryFields(l *locale.Locale) []Field {
+	return withValues([]Field{{"category", l.Text("Category"), t.Category}, {"includes", l.Text("Details"), t.Includes}})
 }
 
 func withValues(fields []Field) []Field {

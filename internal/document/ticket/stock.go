@@ -68,8 +68,8 @@ func (s *sheet) drawStock(t Printable) error {
 		s.Text(x, s.Text(x, seatTop, width-4, small, f.Label), width-4, pdf.Style{Size: 18, Bold: true}, f.Value)
 		x += width
 	}
-	// The name comes last, because a long line is cut off, and the door must see the price type.
-	last := []string{t.OneOf(s.l)}
+	// The name comes last, because a long line is cut off, and the door must see the category and the price type.
+	last := []string{t.OneOf(s.l), t.Category}
 	for _, f := range slices.Backward(t.HolderFields(s.l)) {
 		last = append(last, f.Value)
 	}

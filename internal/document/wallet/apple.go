@@ -130,6 +130,12 @@ func (a *appleIssuer) describe(set ticket.Set, t ticket.Printable, l *locale.Loc
 		front = append(front, back[0])
 		back = back[1:]
 	}
+	category := t.CategoryFields(l)
+	if t.Category != "" {
+		front = append(front, category[0])
+		category = category[1:]
+	}
+	back = append(category, back...)
 	pass := object{
 		"formatVersion":      1,
 		"passTypeIdentifier": a.passType,

@@ -217,8 +217,8 @@ func (g *googleIssuer) pass(classID string, set ticket.Set, t ticket.Printable, 
 	}
 	if t.AddOn {
 		pass["ticketType"] = localized(t.SeatFields(l)[0].Label, l)
-	} else if t.PriceType != "" {
-		pass["ticketType"] = localized(cut(t.PriceType, textBytes), l)
+	} else if kind := strings.Trim(t.Category+", "+t.PriceType, ", "); kind != "" {
+		pass["ticketType"] = localized(cut(kind, textBytes), l)
 	}
 	if t.DayNames != "" {
 		pass["textModulesData"] = []object{{"id": "days", "header": l.Text("Days"), "body": cut(t.DayNames, textBytes)}}

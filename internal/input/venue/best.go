@@ -2,10 +2,12 @@ package venue
 
 import (
 	"cmp"
+	"fmt"
 	"image"
 	"math"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/input/floorplan"
 )
@@ -33,6 +35,41 @@ func SortByStage(spec *eventspec.Spec) bool {
 	}
 	slices.SortStableFunc(spec.Sections, func(a, b eventspec.Section) int { return compareRows(front(a), front(b)) })
 	return true
+}
+
+// Faults returns a sentence for each fault of a finished seating plan, whatever its source: seats on top of each other, and
+// best available seats that are much further from the stage than others.
+func Faults(stored *eventspec.Spec) []string {
+	spec := stored.WithoutRemoved()
+	return slices.DeleteFunc([]string{eventfile.Overlaps(&spec), outOfOrder(&spec)}, func(text string) bool { return text == "" })
+}
+
+// outOfOrder finds a section that sells before one with the same price category which is less than half as far from the stage.
+func outOfOrder(spec *eventspec.Spec) string {
+	const marginTenths = 2 * 10 * floorplan.RowPitch
+	at := slices.IndexFunc(spec.Shapes, func(s eventspec.Shape) bool { return floorplan.IsStage(s.Text) })
+	if at < 0 {
+		return ""
+	}
+	type front struct {
+		section  string
+		distance float64
+	}
+	furthest := map[eventspec.TierRef]front{}
+	for _, section := range spec.Sections {
+		if section.General() || len(section.Rows[0].Points) == 0 {
+			continue
+		}
+		tier := cmp.Or(section.Rows[0].Tier, section.Tier)
+		own := front{section.Name, distance(boxOf(spec.Shapes[at].Points), section.Rows[0].Points)}
+		if before := furthest[tier]; before.distance > 2*own.distance+marginTenths {
+			return fmt.Sprintf("best available sells section %q before %q, which is much nearer the stage: "+
+				"place the stage on the seat map to sort them", before.section, own.section)
+		} else if own.distance > before.distance {
+			furthest[tier] = own
+		}
+	}
+	return ""
 }
 
 func boxOf(outline []eventspec.Point) image.Rectangle {

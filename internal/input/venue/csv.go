@@ -17,9 +17,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/input/spreadsheet"
 )
 
-// columns lists the columns of a CSV seating plan. The file has one line per seat. General admission sections have one
-// line per ticket, with empty row and seat columns.
-var columns = []string{"section", "row", "seat", "tier", "x", "y", "aisle", "access", "view"}
+// columns lists the columns of a CSV seating plan. The file has one line per seat. A general admission section has empty
+// row and seat columns, and either its capacity or one line per ticket.
+var columns = []string{"section", "row", "seat", "tier", "x", "y", "aisle", "access", "view", "capacity"}
 
 const restrictedView = "restricted"
 
@@ -102,6 +102,9 @@ func (c *csvImport) readColumns(head []string) error {
 	var ignored []string
 	for i, written := range head {
 		name := strings.ToLower(written)
+		if name == "quantity" {
+			name = "capacity"
+		}
 		if _, twice := c.columnIndex[name]; twice {
 			return fmt.Errorf("the column %q appears twice", name)
 		} else if slices.Contains(columns, name) {
@@ -149,7 +152,11 @@ func (c *csvImport) seat(record []string) error {
 	if err != nil {
 		return err
 	}
-	c.units++
+	tickets, err := strconv.Atoi(cmp.Or(c.text(record, "capacity"), "1"))
+	if err != nil || tickets < 1 || tickets > holdfast.UnitsPerEventMax || tickets > 1 && row != "" {
+		return fmt.Errorf("capacity is %q: give a whole number for a standing section, and none for a seat", c.text(record, "capacity"))
+	}
+	c.units += tickets
 	if c.units > holdfast.UnitsPerEventMax {
 		return fmt.Errorf("more than %d seats", holdfast.UnitsPerEventMax)
 	}
@@ -171,7 +178,7 @@ func (c *csvImport) seat(record []string) error {
 				"all standing tickets of section %q need the same tier and an empty access: put this one in another section",
 				section)
 		}
-		c.section.Capacity++
+		c.section.Capacity += uint32(tickets)
 		return nil
 	}
 	if row != c.row {
@@ -313,6 +320,9 @@ func (c *csvImport) endSection() error {
 	if s.Capacity > 0 && len(s.Rows) > 0 {
 		return fmt.Errorf("section %q has both seats and standing tickets", s.Name)
 	}
+	if s.Capacity == 1 || len(rows) == 1 && len(rows[0].seats) == 1 {
+		c.out.Warn("section %q has a single place: for a standing area, leave row and seat empty and add the column capacity", s.Name)
+	}
 	return c.out.WriteSection(s)
 }
 
@@ -325,8 +335,8 @@ func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
 	number := func(tenths int32) string { return strconv.FormatFloat(float64(tenths)/10, 'f', -1, 64) }
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
-		for range sec.Capacity {
-			write(sec.Name, "", "", spec.Tiers[sec.Tier.Index()].Name, "", "", "", "", "")
+		if sec.General() {
+			write(sec.Name, "", "", spec.Tiers[sec.Tier.Index()].Name, "", "", "", "", "", fmt.Sprint(sec.Capacity))
 		}
 		for j := range sec.Rows {
 			row := &sec.Rows[j]
@@ -346,7 +356,7 @@ func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
 					view = restrictedView
 				}
 				write(sec.Name, row.Label, seat.Label, spec.Tiers[tierOf(sec, row, &seat)].Name, x, y, aisle,
-					accessNames[seat.Access], view)
+					accessNames[seat.Access], view, "")
 			}
 		}
 	}

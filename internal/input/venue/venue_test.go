@@ -95,14 +95,53 @@ func TestPretixPlansWithoutClearSeatNames(t *testing.T) {
 	}
 }
 
-const arena = `section,row,seat,tier,x,y,aisle,access,view
-Block D,6,1,Category II,0,0,,,restricted
-Block D,6,2,Category II,25,0,,,
-Block D,6,13,Category II,100,0,yes,wheelchair,
-Block D,7,12A,Category I,0,30.5,,,
-Standing,,,Standing,,,,,
-Standing,,,Standing,,,,,
+const arena = `section,row,seat,tier,x,y,aisle,access,view,capacity
+Block D,6,1,Category II,0,0,,,restricted,
+Block D,6,2,Category II,25,0,,,,
+Block D,6,13,Category II,100,0,yes,wheelchair,,
+Block D,7,12A,Category I,0,30.5,,,,
+Standing,,,Standing,,,,,,800
 `
+
+func TestAStandingAreaOfACSVFile(t *testing.T) {
+	for text, want := range map[string]string{
+		"section,row,seat,Quantity\nFloor,,,800\n":   "800 []",
+		"section,row,seat\nFloor,,\nFloor,,\n":       "2 []",
+		"section,row,seat\nFloor,GA,800\n":           `1 [section "Floor" has a single place`,
+		"section,row,seat\nFloor,,\n":                `1 [section "Floor" has a single place`,
+		"section,row,seat,capacity\nFloor,A,1,800\n": `line 2: capacity is "800"`,
+		"section,row,seat,capacity\nFloor,,,0\n":     `line 2: capacity is "0"`,
+	} {
+		file, warnings, err := Convert(CSV, []byte(text))
+		got := fmt.Sprint(err)
+		if err == nil {
+			plan, err := eventfile.ParsePlan("plan.yaml", file)
+			must(t, err)
+			got = fmt.Sprint(plan.Spec.Units(), " ", warnings)
+		}
+		if !strings.HasPrefix(got, want) {
+			t.Errorf("%q gives %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestFaultsOfAFinishedPlan(t *testing.T) {
+	block := func(name string, x, y int32) eventspec.Section {
+		return eventspec.Section{Name: name, Tier: eventspec.TierOf(0),
+			Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 2, Points: eventspec.Points{{X: x, Y: y}, {X: x + 250, Y: y}}}}}
+	}
+	for want, sections := range map[string][]eventspec.Section{
+		"[]": {block("near", -250, 1000), block("beside", 100, 1000), block("behind", -250, 1100), block("far", 0, 9000)},
+		`[seats overlap others on the seat map (1), such as row A of section "b" on section "a"`: {block("a", 0, 1000), block("b", 160, 999)},
+		`[best available sells section "far" before "near"`:                                      {block("far", 0, 9000), block("near", 0, 1000)},
+	} {
+		spec := eventspec.Spec{Tiers: []eventspec.Tier{{Name: "Seat"}}, Sections: sections,
+			Shapes: []eventspec.Shape{{Text: "Stage", Points: eventspec.Points{{X: -500}, {X: 500, Y: 100}}}}}
+		if got := fmt.Sprint(Faults(&spec)); !strings.HasPrefix(got, want) {
+			t.Errorf("the faults are %s, want %s", got, want)
+		}
+	}
+}
 
 func TestCSVGoesInAndOut(t *testing.T) {
 	for _, text := range []string{arena, "\uFEFF" + strings.ReplaceAll(arena, ",", ";")} {

@@ -67,6 +67,7 @@ func announce[In any](req *request, page announcePage, confirmed bool,
 	case confirmed:
 		return done()
 	}
+	req.allowEmailPreview()
 	return req.render("announce", page)
 }
 

@@ -127,6 +127,37 @@ func calendarChart(days []view.Group) chart {
 	return c
 }
 
+// salesCurve draws how the tickets of some days, in any order, add up over time. It returns nil without days.
+func salesCurve(days []view.Group) *chart {
+	sold := map[int64]int{}
+	for _, day := range days {
+		date, _ := time.Parse(time.DateOnly, day.Name) // the shard names days in this layout
+		sold[date.UnixMilli()] += day.NetSold()
+	}
+	if len(sold) == 0 {
+		return nil
+	}
+	dates := slices.Sorted(maps.Keys(sold))
+	var total, most int
+	for _, ms := range dates {
+		total += sold[ms]
+		most = max(most, total)
+	}
+	from := dates[0]
+	to := dates[len(dates)-1]
+	c := newChart("Tickets sold so far, after refunds", most, from, to, "UTC", "2 Jan 2006")
+	x := func(ms int64) float64 { return 100 * float64(ms-from) / float64(to+dayMs-from) }
+	var points strings.Builder
+	total = 0
+	for _, ms := range dates {
+		fmt.Fprintf(&points, " %.1f %.1f %.1f %.1f", x(ms), c.y(total), x(ms+dayMs), c.y(total+sold[ms]))
+		total += sold[ms]
+	}
+	c.Line = "M" + points.String()
+	c.Area = c.Line + "V100z"
+	return &c
+}
+
 func barChart(s view.Series, zone string) chart {
 	// Reserve room for this many bars, so that the first few bars of a sale are not stretched across the chart.
 	const barsAtLeast = 20

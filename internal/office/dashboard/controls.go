@@ -3,6 +3,8 @@ package dashboard
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -43,6 +45,52 @@ func controlForm(apply func(*request) (message string, err error)) func(*request
 		}
 		return req.redirectWithSuccess("/controls", message)
 	}
+}
+
+// WaitsToBeOpened reports whether a published date has no schedule that would open its sale.
+func (req *request) WaitsToBeOpened() bool {
+	e := req.Event
+	return e.Sale == holdfast.SaleDraft && !req.IsDraft() && len(e.Spec.Phases) == 0 && e.Spec.Queue.SaleMs == 0
+}
+
+// NeedsQueueFirst reports whether the sale has a waiting room that only the organizer can open.
+func (req *request) NeedsQueueFirst() bool {
+	e := req.Event
+	return e.Spec.Queue.Enabled && e.Spec.Queue.OpensMs == 0 && (e.Queue == nil || e.Queue.State == holdfast.QueueUnopened)
+}
+
+// openSale opens the sale of this date, or of all dates of its show that wait for that. If there is a waiting room, it first
+// only opens that, and then ends its time to join before the draw.
+func openSale(req *request) (string, error) {
+	dates := []*request{req}
+	if req.PostFormValue("dates") == "all" {
+		if err := req.loadDates(); err != nil {
+			return "", err
+		}
+		dates = req.Dates
+	}
+	dates = slices.DeleteFunc(slices.Clone(dates), func(date *request) bool { return !date.WaitsToBeOpened() })
+	if len(dates) == 0 {
+		return "", apierror.Invalid("", "the sale is open already, follows its schedule, or is not published; nothing was changed")
+	}
+	action := organizer.EventAction{Event: dates[0].Event.Name}
+	if dates[0].NeedsQueueFirst() {
+		return "The waiting room is open. Open the sale when you want the positions to be drawn.", call(req, organizer.OpenQueue, action)
+	}
+	if e := dates[0].Event; e.Queue != nil && e.Queue.State == holdfast.QueueOpen && e.Spec.Queue.DrawMs == 0 {
+		if err := call(req, organizer.FreezeQueue, action); err != nil {
+			return "", err
+		}
+	}
+	for _, date := range dates {
+		if err := call(req, organizer.OpenSale, organizer.EventAction{Event: date.Event.Name}); err != nil {
+			return "", err
+		}
+	}
+	if len(dates) > 1 {
+		return fmt.Sprintf("The sale is open on %d dates.", len(dates)), nil
+	}
+	return "The sale is open.", nil
 }
 
 func pauseSale(req *request) (string, error) {

@@ -159,6 +159,8 @@ func (d *Dashboard) routes() []route {
 
 		{"GET /events/{event}", figureReaders, d.overviewPage},
 		{"GET /events/{event}/stream", figureReaders, d.overviewStream},
+		{"GET /events/{event}/holds", figureReaders, d.holdsPage},
+		{"POST /events/{event}/holds", owners, d.changeHolds},
 		{"GET /events/{event}/ballot", organizer.GetBallotDemand.Row.Roles, d.ballotPage},
 		{"GET /events/{event}/ballot/entrants", organizer.Reviewers, d.entrantsPage},
 		{"POST /events/{event}/ballot/entrants", organizer.Reviewers, d.entrantsPage},
@@ -187,6 +189,7 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/orders/{order}/invoice", seatManagers, orderForm(settleInvoice)},
 
 		{"GET /events/{event}/controls", seatManagers, d.controlsPage},
+		{"POST /events/{event}/open", owners, controlForm(openSale)},
 		{"POST /events/{event}/pause", owners, controlForm(pauseSale)},
 		{"POST /events/{event}/resume", owners, controlForm(resumeSale)},
 		{"POST /events/{event}/queue/pause", owners, controlForm(pauseQueue)},
@@ -231,6 +234,7 @@ func (d *Dashboard) routes() []route {
 		// The handler further restricts each report to the roles listed in reportReaders.
 		{"GET /events/{event}/reports/{file}", allStaff, d.download},
 		{"GET /events/{event}/reports/statement", figureReaders, d.statementPage},
+		{"POST /events/{event}/reports/statement", owners, d.setDeduction},
 		{"GET /events/{event}/guests", guestReaders, d.guestsPage},
 
 		{"GET /events/{event}/door", allStaff, d.doorPage},

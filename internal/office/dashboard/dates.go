@@ -3,11 +3,16 @@ package dashboard
 // This file has the page with all dates of a show.
 
 import (
+	"net/url"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/process/parallel"
@@ -33,17 +38,52 @@ func (req *request) DraftDates() []*request {
 	return slices.DeleteFunc(slices.Clone(req.Dates), func(date *request) bool { return !date.IsDraft() })
 }
 
-// SeatsOfShow adds up the seats of req.Dates that are not cancelled.
-func (req *request) SeatsOfShow() (sum holdfast.Counts) {
+// showSeats are the sums of the dates that are not cancelled.
+type showSeats struct{ Sold, OnHold, Available int }
+
+// SeatsOfShow adds up req.Dates.
+func (req *request) SeatsOfShow() (sum showSeats) {
 	for _, date := range req.Dates {
-		n := date.Event.Total
-		if date.Event.Spec.Status != eventspec.StatusCancelled {
-			sum.Sold = sum.Sold + n.Sold
-			sum.Held = sum.Held + n.Held + n.Paying
-			sum.Available = sum.Available + date.Event.Available.Total.Tickets
+		if e := date.Event; e.Spec.Status != eventspec.StatusCancelled {
+			onHold := e.OnHold(time.Now().UnixMilli())
+			sum.Sold += e.Total.Sold
+			sum.OnHold += onHold
+			sum.Available += e.Available.Total.Tickets - onHold
 		}
 	}
 	return sum
+}
+
+// dateLink leads to the requested page on another date of the show.
+type dateLink struct {
+	URL, Text string
+	IsCurrent bool
+}
+
+// showFilter selects the dates of the event's show.
+func (req *request) showFilter() holdfast.EventFilter {
+	return holdfast.EventFilter{Organization: req.Event.Spec.Organization, Show: req.Event.Spec.ShowName()}
+}
+
+// DateLinks returns the date switcher of a show. A page about one order leads to the other dates' lists of orders.
+func (req *request) DateLinks() (links []dateLink) {
+	if req.User.Email == "" || !req.IsShow() {
+		return nil
+	}
+	page := req.Subtab().Path
+	if rest := strings.TrimPrefix(req.URL.Path, "/events/"+req.PathValue("event")); isBelow(rest, "/edit") && rest != "/edit/delete" {
+		page = rest
+	}
+	dates, _ := pagedata.DateSummaries.Call(req.Context(), req.caller(), req.showFilter()) // the page works without them
+	for _, date := range dates {
+		text := date.Name
+		if date.StartsMs != 0 {
+			text = timezone.In(date.StartsMs, date.TimeZone).Format("Mon 2 Jan 2006, 15:04")
+		}
+		links = append(links, dateLink{URL: Path + "/events/" + url.PathEscape(date.Name) + page,
+			Text: strings.TrimSuffix(text+" · "+date.Venue, " · "), IsCurrent: date.ID == req.Event.ID})
+	}
+	return links
 }
 
 func (d *Dashboard) datesPage(req *request) error {
@@ -54,12 +94,14 @@ func (d *Dashboard) datesPage(req *request) error {
 		Kinds   []report.Kind
 		Revenue []holdfast.Money // of each date; nil if the role may not see it
 		Total   *holdfast.Money  // nil if the dates differ in their currency
+		Curve   *chart
 	}
 	page.Kinds = slices.DeleteFunc(slices.Clone(report.Kinds),
 		func(k report.Kind) bool { return k.Name == "guests" || !req.hasRole(organizer.ReportReaders[k.Name]) })
 	if req.hasRole(figureReaders) {
 		page.Total = &holdfast.Money{Currency: req.Event.Spec.Currency}
 		page.Revenue = make([]holdfast.Money, len(req.Dates))
+		days := make([][]view.Group, len(req.Dates))
 		err := parallel.Each(len(req.Dates), func(i int) error {
 			date := req.Dates[i]
 			page.Revenue[i].Currency = date.Event.Spec.Currency
@@ -68,11 +110,13 @@ func (d *Dashboard) datesPage(req *request) error {
 			}
 			sales, err := pagedata.Sales.Call(req.Context(), req.caller(), date.eventRef())
 			page.Revenue[i].AmountMinor = sales.Total.RevenueMinor
+			days[i] = sales.Days
 			return err
 		})
 		if err != nil {
 			return err
 		}
+		page.Curve = salesCurve(slices.Concat(days...))
 		for _, revenue := range page.Revenue {
 			if page.Total != nil &&
 				revenue.Currency == page.Total.Currency {

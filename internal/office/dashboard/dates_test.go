@@ -233,7 +233,7 @@ func TestAFailedRefundShowsOnTheLinkedOrder(t *testing.T) {
 	answer(holdfast.EffectFailed)
 	cashier := s.as(holdfast.RoleBoxOffice)
 	cashier.get(exchanged).want(200, "The refund of €25.00 failed").lacks("Retry the refund")
-	cashier.get(payer).want(200, ">Exchanged<", `</h2><span class="pill bad">Refund failed`, exchanged+"/pay-out") // the event's alert leads here
+	cashier.get(payer).want(200, ">Exchanged<", `</b> <span class="pill bad">Refund failed`, exchanged+"/pay-out") // the event's alert leads here
 	cashier.post(exchanged+"/pay-out", "refund", "1", "by", "cash").want(200, "the buyer has been refunded", ">Refunded<")
 	owner.post(exchanged+"/pay-out", "refund", "1", "by", "cash").want(200, "nothing was recorded")
 }

@@ -104,6 +104,7 @@ func (d *Dashboard) editStep(req *request) error {
 	switch steps[at] {
 	case eventform.Details:
 		readAhead(req, organizer.ListVenues, organizer.None{})
+		readAhead(req, organizer.ListUsers, wholeTeam)
 	case eventform.Prices:
 		readAhead(req, organizer.ListPaymentAccounts, organizer.None{})
 	case eventform.Seats:
@@ -118,7 +119,9 @@ func (d *Dashboard) editStep(req *request) error {
 		return err
 	}
 	if form.Step == eventform.Details {
-		err = req.setSavedVenues(form, req.User.Organization)
+		err = cmp.Or(req.setSavedVenues(form, req.User.Organization), req.setTeam(form))
+	} else if form.Step == eventform.Allocations && !req.IsDraft() {
+		form.TickOnlyOpened()
 	} else if form.Step == eventform.Seats {
 		form.OrderIsFixed, err = req.saleHasBegun(form)
 	}
@@ -157,6 +160,24 @@ func (d *Dashboard) editStep(req *request) error {
 		form.Fail("", req.explain(err).Message) // still show the form, with all that was typed
 	}
 	return req.renderForm("edit", page, form.Failed())
+}
+
+// usersListedMax is the most users that one page of a list has.
+const usersListedMax = 200
+
+var wholeTeam = organizer.ListRequest{Limit: usersListedMax}
+
+// setTeam lets a form offer the organization's users with the role check-in.
+func (req *request) setTeam(form *eventform.Form) error {
+	users, err := organizer.ListUsers.Call(req.Context(), req.caller(), wholeTeam)
+	var addresses []string
+	for _, u := range users.Items {
+		if u.Role == holdfast.RoleCheckIn {
+			addresses = append(addresses, u.Email)
+		}
+	}
+	form.SetTeam(addresses)
+	return err
 }
 
 func (req *request) renderForm(name string, page any, failed bool) error {
@@ -200,6 +221,11 @@ func (e *editor) submit(req *request) (saved bool) {
 	if e.Step == eventform.Codes && e.submitAccessCodes(req) {
 		return false
 	}
+	if e.Step == eventform.Allocations {
+		if err := req.setSeats(e.Form); err != nil {
+			e.FailAt(req.objection(err))
+		}
+	}
 	file, ok := req.build(e.Form)
 	if !ok {
 		return false
@@ -227,6 +253,7 @@ func (e *editor) submit(req *request) (saved bool) {
 			taken = append(taken, date.Event.Name)
 		}
 	}
+	req.forgetOutdatedNames(&file)
 	file.NameNewDates(taken) // the form has the name of every date that exists
 	var err error
 	needsReview := e.Step == eventform.ReplaceSeatingPlan || e.MovesStage() || e.PicksVenue() || len(e.Notes) > 0
@@ -237,6 +264,21 @@ func (e *editor) submit(req *request) (saved bool) {
 		e.Review.Warnings = slices.Concat(e.Review.Warnings, e.surprises, e.Notes)
 	}
 	return err == nil && e.Review == nil
+}
+
+// forgetOutdatedNames lets the drafts of a show get the URLs of their new days and cities. They are created again, so one with
+// blocked seats keeps its name.
+func (req *request) forgetOutdatedNames(file *eventfile.File) {
+	for i := range file.Dates {
+		d := &file.Dates[i]
+		isUntouched := func(date *request) bool {
+			e := date.Event
+			return e.Name == d.Name && date.IsDraft() && e.Total.Blocked+e.Orders+e.Holds == 0
+		}
+		if file.HasOutdatedName(d) && slices.ContainsFunc(req.Dates, isUntouched) {
+			d.Name = ""
+		}
+	}
 }
 
 // read reads a submitted form, with the seats and sections that are marked on its map.
@@ -301,6 +343,14 @@ var errSameMoment = apierror.New(http.StatusConflict, "event_changed",
 // has not confirmed exactly this one: for a published event, with side effects, or if always is set. version,
 // unless it is 0, is that from which the file was made.
 func (req *request) apply(file eventfile.File, version uint32, always bool) (*review, error) {
+	return req.applyIf(file, version, func(r *review) bool {
+		asks := always || len(req.DraftDates()) < len(req.Dates) || len(r.Warnings)+len(r.Impacts) > 0
+		return !asks || req.PostFormValue("confirm") == r.Token
+	})
+}
+
+// applyIf is apply for a change that isAccepted allows. That gets a review without its table.
+func (req *request) applyIf(file eventfile.File, version uint32, isAccepted func(*review) bool) (*review, error) {
 	in, err := fileRequest(&file)
 	if err == nil {
 		err = req.loadDates()
@@ -320,8 +370,7 @@ func (req *request) apply(file eventfile.File, version uint32, always bool) (*re
 	r := &review{Orders: plan.Orders, Impacts: plan.Impacts, Warnings: plan.Warnings}
 	r.Token = fmt.Sprintf("%x", hashdomain.ReviewedChange.Sum(fmt.Append(nil, in.File, file.Spec.Details.Image.Hash,
 		plan.Version, len(plan.Warnings), len(plan.Impacts))))
-	ask := always || len(req.DraftDates()) < len(req.Dates) || len(r.Warnings)+len(r.Impacts) > 0
-	if ask && plan.Action != "none" && req.PostFormValue("confirm") != r.Token {
+	if plan.Action != "none" && !isAccepted(r) {
 		r.Dates = slices.DeleteFunc(plan.Dates, func(d organizer.DatePlan) bool { return d.Action == "none" })
 		r.Changes = req.changedCapacities(&file)
 		r.listChanges(req.wording(&file).Changes(plan.Changes))

@@ -58,7 +58,7 @@ func previewSeatingPlan(spec *eventspec.Spec) *seatingPlanPreview {
 func (e *editor) drawAllocations(req *request) (err error) {
 	spec := e.Spec()
 	layout := spec.FreshLayout()
-	of := layout.Allocations(spec)
+	of := e.OpenedAllocations()
 	capacity := make([]int, len(spec.Allocations)+1)
 	for _, a := range of {
 		capacity[a]++

@@ -49,6 +49,7 @@ func (d *Dashboard) holderEmailPage(req *request) error {
 	}
 	page.Sent = sent.Items
 	slices.Reverse(page.Sent)
+	req.allowEmailPreview()
 	return req.renderStatus(page.status(), "write", page)
 }
 
@@ -68,4 +69,10 @@ func (page *holderEmailPage) submit(req *request) (sent bool, _ error) {
 		page.Preview = &preview
 	}
 	return false, err
+}
+
+// allowEmailPreview lets a page show an email in a sandboxed frame, which inherits the page's policy. Emails have inline styles.
+func (req *request) allowEmailPreview() {
+	header := req.w.Header()
+	header.Set("Content-Security-Policy", header.Get("Content-Security-Policy")+"; style-src 'self' 'unsafe-inline'; img-src 'self' "+req.d.PublicURL)
 }

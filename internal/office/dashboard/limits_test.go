@@ -171,8 +171,8 @@ func TestOrdersBeyondAFullPageAreOnTheNext(t *testing.T) {
 	}
 	b.get(gala+"/orders").want(200, orders...).lacks(`name="cursor"`)
 	last := s.sell(100).String()
-	cursor := b.get(gala+"/orders").want(200, orders...).lacks(last).find(`name="cursor" value="([^"]+)">Next page`)
-	b.post(gala+"/orders", "cursor", cursor).want(200, last).lacks(orders...)
+	cursor := b.get(gala+"/orders").want(200, append(orders[1:], last)...).lacks(orders[0]).find(`name="cursor" value="([^"]+)">Next page`)
+	b.post(gala+"/orders", "cursor", cursor).want(200, orders[0]).lacks(orders[1], last)
 }
 
 // A date without an end is listed for 24 hours, but the first page does not show it on the next day.

@@ -86,6 +86,7 @@ type overview struct {
 	OrdersPath   string // base of order links; empty if the viewer may not read orders
 	ReviewPath   string // empty if the viewer may not review groups
 	BallotPath   string // empty if the viewer has only a read-only link
+	HoldsPath    string // likewise
 	Staff, Money bool   // whether to show alerts (Staff) and amounts of money (Money)
 }
 
@@ -94,7 +95,7 @@ type overview struct {
 var overviewParts = []string{"status", "alerts", "ballot", "totals", "sales", "queue", "breakdowns", "seating", "funnel"}
 
 func (req *request) staffOverview() overview {
-	page := overview{Staff: true, Money: true, BallotPath: req.Base() + "/ballot"}
+	page := overview{Staff: true, Money: true, BallotPath: req.Base() + "/ballot", HoldsPath: req.Base() + "/holds"}
 	if req.hasRole(orderReaders) {
 		page.OrdersPath = req.Base() + "/orders"
 	}

@@ -25,6 +25,7 @@ type tabGroup struct {
 var eventTabs = []tabGroup{
 	{"Overview", []tab{
 		{"Sales", "", figureReaders},
+		{"Holds", "/holds", figureReaders},
 		{"Ballot", "/ballot", organizer.GetBallotDemand.Row.Roles},
 	}},
 	{"Box office", []tab{

@@ -33,7 +33,7 @@ func TestAnEventsPagesAreArrangedByTask(t *testing.T) {
 	}
 	owner := s.as(holdfast.RoleOwner)
 	for path, want := range map[string]string{
-		"":                   "Overview",
+		"":                   "Overview | Sales",
 		"/sell":              "Box office | Box office",
 		"/sell/cash-report":  "Reports | Cash report",
 		"/reports/statement": "Reports | Settlement statement",

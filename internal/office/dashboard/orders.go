@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
@@ -51,7 +52,7 @@ var stateTexts = map[string]string{
 
 // StateText returns the label that the dashboard shows for a value of the API, such as an order's state or a role.
 func (req *request) StateText(state string) string {
-	return cmp.Or(stateTexts[state], capitalize(strings.ReplaceAll(state, "_", " ")))
+	return cmp.Or(stateTexts[state], eventinfo.Capitalize(strings.ReplaceAll(state, "_", " ")))
 }
 
 // Local formats a time in the venue's time zone.

@@ -30,6 +30,7 @@ func (s *site) rival() *browser {
 	spec := s.current().Spec
 	spec.Name = "fair"
 	spec.Organization = "rival"
+	spec.Details.Show = ""
 	spec.Status = eventspec.StatusUnset
 	s.cluster.LoadEvent(spec)
 	return s.signIn(holdfast.User{Organization: "rival", Email: "eve@example.org", Role: holdfast.RoleOwner})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -22,7 +23,7 @@ import (
 var checkSteps = map[string]*eventform.Step{"description": eventform.Details, "prices": eventform.Prices,
 	"payment account": eventform.Prices, "access codes": eventform.Codes, "times": eventform.Phases,
 	organizer.TaxCheck: eventform.Prices, "receipts": eventform.Prices, organizer.BallotCheck: eventform.Phases,
-	"quantities": eventform.Prices, "wheelchair spaces": eventform.Seats}
+	"quantities": eventform.Prices, "wheelchair spaces": eventform.Seats, "seating plan": eventform.Seats, "other dates": eventform.Details}
 
 type check struct {
 	Check, Problem, Warning string
@@ -96,7 +97,7 @@ func (d *Dashboard) publish(req *request) error {
 	case err != nil:
 		field, message := req.objection(err)
 		return req.redirect("/edit/publish", notice{Failed: true,
-			Text: "Not done. " + capitalize(strings.TrimPrefix(eventform.Label(field)+": "+message, ": ")) + "."})
+			Text: "Not done. " + eventinfo.Capitalize(strings.TrimPrefix(eventform.Label(field)+": "+message, ": ")) + "."})
 	case e.Sale == holdfast.SaleOpen.String() && slices.ContainsFunc(e.Phases, isOpenBallot):
 		return req.redirectWithSuccess("/edit/publish", "The event is published. Follow its ballot under Overview › Ballot.")
 	case e.Sale == holdfast.SaleOpen.String():

@@ -113,7 +113,7 @@ func (v purchaseView) AnswersFor(t ordersummary.PurchaseTicket) (lines []string)
 		if answer.Question == eventspec.HolderQuestionID {
 			question = "name on the ticket"
 		}
-		lines = append(lines, capitalize(question)+": "+answer.Value)
+		lines = append(lines, eventinfo.Capitalize(question)+": "+answer.Value)
 	}
 	return lines
 }

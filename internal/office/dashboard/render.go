@@ -9,8 +9,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -25,7 +23,7 @@ import (
 var files embed.FS
 
 var functions = template.FuncMap{
-	"capital": capitalize,
+	"capital": eventinfo.Capitalize,
 	"count":   count,
 	"money":   locale.English.Money,
 	// The template function "minor" formats an amount given in minor units, such as cents, of the event's currency.
@@ -37,10 +35,10 @@ var functions = template.FuncMap{
 	"when":      func(e *view.Event) string { return eventinfo.When(&e.Spec, locale.English) },
 
 	"where": func(e *view.Event) string { return eventinfo.CityAndVenue(&e.Spec) },
-	// The template function "sellable" returns an event's counts, with the tickets that are available in place of the unsold ones.
+	// The template function "sellable" returns an event's counts, with the tickets that are on public sale in place of the unsold ones.
 	"sellable": func(e *view.Event) holdfast.Counts {
 		n := e.Total
-		n.Available = e.Available.Total.Tickets
+		n.Available = e.Available.Total.Tickets - e.OnHold(time.Now().UnixMilli())
 		return n
 	},
 
@@ -49,6 +47,9 @@ var functions = template.FuncMap{
 	"status":  report.Status,
 	"tone":    func(status string) string { return tones[status] },
 	"wait":    report.FormatWait,
+	"sum":     func(a, b int) int { return a + b },
+	"onHold":  func(e *view.Event) int { return e.OnHold(time.Now().UnixMilli()) },
+	"taxName": func(e *view.Event) string { return eventinfo.TaxName(e.Spec.TimeZone.Name, locale.English) },
 	"percent": func(n, all int) int { return 100 * n / max(all, 1) }, // rounds down, so 99.9% is not shown as 100%
 	"meter":   func(sold, held, available int) meter { return meter{sold, held, max(sold+held+available, 1)} },
 	"part":    func(n, all int) meter { return meter{Done: max(n, 0), All: max(all, 1)} },
@@ -61,14 +62,6 @@ var tones = map[string]string{report.OnSale: "good", report.InBallot: "good", re
 type meter struct{ Done, Held, All int }
 
 func count(n int) string { return locale.English.Count(int64(n)) }
-
-func capitalize(text string) string {
-	first, size := utf8.DecodeRuneInString(text)
-	if size == 0 {
-		return ""
-	}
-	return string(unicode.ToUpper(first)) + text[size:]
-}
 
 // parsePages parses each page template together with frame.html and the parts that pages share. The map is keyed by file
 // name without the extension.

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
@@ -132,6 +133,9 @@ func (req *request) loadEvent(name string) error {
 	}
 	req.Event = &own.Event
 	req.User = own.User
+	if req.IsShow() {
+		readAhead(req, pagedata.DateSummaries, req.showFilter())
+	}
 	return nil
 }
 
@@ -198,7 +202,7 @@ func sentence(e *apierror.Error) string {
 	if e.Field != "" && e.Status == http.StatusBadRequest {
 		text = e.Field + ": " + text
 	}
-	return capitalize(text)
+	return eventinfo.Capitalize(text)
 }
 
 func (req *request) fail(err error) {

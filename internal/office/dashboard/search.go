@@ -22,7 +22,7 @@ type searchPage struct {
 	organizer.FoundOrders
 	States        []string
 	Organizations []string // in which the person may read orders
-	Searched      bool
+	IsLatest      bool     // nothing was searched for
 }
 
 // ordersPage searches the orders of the request's event, or else those of all events of an organization.
@@ -59,12 +59,9 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 		}
 		return operation.SendFile(req.w, file, d.Log)
 	}
-	page.Searched = strings.TrimSpace(page.Query)+page.State+page.Event != ""
-	if page.Searched {
-		page.FoundOrders, err = organizer.FindOrders.Call(req.Context(), req.caller(), page.FindRequest)
-		if err != nil {
-			return err
-		}
+	page.IsLatest = strings.TrimSpace(page.Query)+page.State == ""
+	if page.FoundOrders, err = organizer.FindOrders.Call(req.Context(), req.caller(), page.FindRequest); err != nil {
+		return err
 	}
 	// A hand scanner's keys have two readings: see handscanner.js.
 	if alternative := req.PostFormValue("alternative"); alternative != "" && len(page.Items) == 0 {

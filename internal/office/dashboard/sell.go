@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
@@ -507,7 +508,9 @@ var saleKindTexts = map[string]string{"payment": "Online", "card": "Card termina
 	"transfer": "Bank transfer", "refund_due": "Refunds to pay out"}
 
 // PaidBy returns the label of a payment method, given the name of its holdfast.Tender or SaleKind.
-func (req *request) PaidBy(name string) string { return cmp.Or(saleKindTexts[name], capitalize(name)) }
+func (req *request) PaidBy(name string) string {
+	return cmp.Or(saleKindTexts[name], eventinfo.Capitalize(name))
+}
 
 // Sells reports whether the user may sell tickets, and settle invoices.
 func (req *request) Sells() bool { return slices.Contains(organizer.SeatManagers, req.User.Role) }

@@ -2,7 +2,9 @@ package dashboard
 
 import (
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
 func (d *Dashboard) statementPage(req *request) error {
@@ -14,8 +16,34 @@ func (d *Dashboard) statementPage(req *request) error {
 	}
 	return req.render("statement", struct {
 		organizer.Statement
-		Lines  []report.StatementLine
+		Parts  []report.StatementPart
+		Notes  []string
+		Date   string // that of a statement of one date
 		IsShow bool
-		NowMs  int64
-	}{statement, report.StatementLines(&statement.Statement), len(statement.Dates) > 1, d.Staff.Now().UnixMilli()})
+	}{statement, report.StatementParts(&statement), report.StatementNotes(&statement), report.DateLabel(&statement.Dates[0]),
+		len(statement.Dates) > 1})
+}
+
+func (d *Dashboard) setDeduction(req *request) error {
+	in := organizer.DeductionRequest{EventRef: organizer.EventRef{Event: req.Event.ID.String()}, Dates: req.PostFormValue("dates"),
+		Name: req.PostFormValue("remove")}
+	page := "/reports/statement"
+	if in.Dates != "" {
+		page += "?dates=all"
+	}
+	done := "The deduction is removed."
+	if in.Name == "" {
+		done = "The deduction is saved."
+		in.Name = req.PostFormValue("name")
+		in.Amount = eventform.Decimal(req.PostFormValue("amount"))
+		in.Percent = eventform.Decimal(req.PostFormValue("percent"))
+		in.PerTicket = eventform.Decimal(req.PostFormValue("per_ticket"))
+		if in.Amount+in.Percent+in.PerTicket == "" {
+			return req.redirectWithError(page, apierror.Invalid("amount", "give an amount or a percentage; nothing was changed"))
+		}
+	}
+	if err := call(req, organizer.SetDeduction, in); err != nil {
+		return req.redirectWithError(page, err)
+	}
+	return req.redirectWithSuccess(page, done)
 }

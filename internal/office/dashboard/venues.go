@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/input/venue"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
@@ -189,7 +190,7 @@ func (p *planPage) save(req *request) (notice string) {
 	}
 	notice = "The seating plan is saved. Dates that have it already keep their copy."
 	for _, surprise := range p.surprises[:min(len(p.surprises), 4)] { // the notice travels in a cookie
-		notice += " " + capitalize(surprise) + "."
+		notice += " " + eventinfo.Capitalize(surprise) + "."
 	}
 	return notice
 }

@@ -19,9 +19,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/pdf"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/input/venue"
 	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -49,16 +52,45 @@ func Run(
 		{Check: "access codes", Problem: checkAccessCodes(ctx, c, e, now)},
 		EmailServer(ctx, sender),
 		checkFailedEmails(ctx, c, e),
-		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec)), Warning: SaleTimes(&e.Spec)},
+		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec)), Warning: SaleTimes(&e.Spec, now)},
 		checkCluster(ctx, c, e, endpoints),
 		{Check: organizer.TaxCheck, Warning: checkTax(&e.Spec)},
 		{Check: "receipts", Warning: checkSeller(&e.Spec)},
 		{Check: "printing", Warning: checkPrinting(ctx, c, &e.Spec)},
 		{Check: "wheelchair spaces", Warning: checkWheelchairSpaces(&e.Spec)},
+		{Check: "seating plan", Warning: strings.Join(venue.Faults(&e.Spec), "; ")},
 		{Check: "days", Warning: checkDays(&e.Spec)},
 		{Check: "quantities", Warning: checkQuantities(e)},
 	}
 	return slices.Concat(results, checkBallots(&e.Spec, now), checkBots(&e.Spec, now))
+}
+
+// OtherDrafts checks the times and the seating plans of the dates that are published together with a draft. It leaves out what
+// that draft, or an earlier date, is warned of too.
+func OtherDrafts(e *view.Event, dates []view.Event, now time.Time) (results []Result) {
+	const seatsMax = 200_000 // whose plans are checked
+	said := []string{"", SaleTimes(&e.Spec, now)}
+	sizes := []int{e.Spec.Units()} // dates with the same number of seats are taken to have the same plan
+	seats := 0
+	for i := range dates {
+		s := &dates[i].Spec
+		if s.Status != eventspec.StatusDraft {
+			continue
+		}
+		found := []string{SaleTimes(s, now)}
+		if !slices.Contains(sizes, s.Units()) && seats <= seatsMax {
+			seats += s.Units()
+			sizes = append(sizes, s.Units())
+			found = append(found, venue.Faults(s)...)
+		}
+		for _, text := range found {
+			if !slices.Contains(said, text) {
+				said = append(said, text)
+				results = append(results, Result{Check: "other dates", Warning: eventinfo.WhenAndWhere(s, locale.English) + ": " + text})
+			}
+		}
+	}
+	return results
 }
 
 // checkDays says what the doors do with an event of several days that lists none.

@@ -26,8 +26,44 @@ func Happens(t eventspec.SaleTime) string {
 	}[t.Kind], t.Name)
 }
 
-// SaleTimes returns a warning about the fixed times of the sale that do not fit the event's date, or "".
-func SaleTimes(s *eventspec.Spec) string {
+// SaleTimes returns a warning about the times of the sale that do not fit today or the event's date, or "".
+func SaleTimes(s *eventspec.Spec, now time.Time) string {
+	return strings.Trim(pastTimes(s, now)+"; "+timesAgainstStart(s), "; ")
+}
+
+// pastTimes finds the times of a draft that have passed, and a sale that has ended before its event.
+func pastTimes(s *eventspec.Spec, now time.Time) string {
+	if s.IsOver(now.UnixMilli()) {
+		return ""
+	}
+	var found []string
+	add := func(what string, ms int64) {
+		if ms != 0 && ms <= now.UnixMilli() {
+			found = append(found, fmt.Sprintf("%s on %s, which has passed", what, eventinfo.Date(ms, s, locale.English)))
+		}
+	}
+	isDraft := s.Status == eventspec.StatusDraft
+	for _, t := range s.SaleTimes() {
+		if isDraft || t.Kind == eventspec.PhaseCloses && t.Index == len(s.Phases)-1 {
+			add(Happens(t), t.Time.UnixMs)
+		}
+	}
+	if isDraft {
+		add("The waiting room opens", s.Queue.OpensMs)
+		add("The queue is drawn", s.Queue.DrawMs)
+		add("The sale opens", s.Queue.SaleMs)
+	}
+	switch {
+	case len(found) == 0:
+		return ""
+	case len(s.Phases) > 0 && s.PhaseAt(now.UnixMilli()) == len(s.Phases):
+		return strings.Join(found, "; ") + ", so nothing is on sale: change that, unless the sale is meant to be over"
+	}
+	return strings.Join(found, "; ") + ": that takes effect as soon as you publish"
+}
+
+// timesAgainstStart finds the fixed times that do not fit the event's date.
+func timesAgainstStart(s *eventspec.Spec) string {
 	startsMs := s.Details.Starts.UnixMs
 	if startsMs == 0 {
 		return ""

@@ -107,7 +107,7 @@ func (f *Form) parse(written object) (eventfile.File, error) {
 		}
 	}
 	if f.Step.finish != nil {
-		f.Step.finish(f, &file.Spec)
+		f.Step.finish(f, &file)
 	}
 	if f.isOfOnePlan() {
 		file = f.widen(&file)

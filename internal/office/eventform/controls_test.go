@@ -109,6 +109,7 @@ var controls = map[string]map[string]control{
 		"Title":         words("title"),
 		"Description":   of("description", typed("One\r\n\r\n- two: {n}\r\n", "One\n\n- two: {n}"), plain("true")),
 		"Image":         of("image", plain("image")),
+		"Door staff":    choice("door_staff", nil),
 		"Performers":    of("performers", typed(" Cat\r\n\r\n1984 ", []any{"Cat", "1984"}), typed("Dan", []any{"Dan"})),
 		"Doors open":    doors,
 		"Starts":        starts,

@@ -4,7 +4,9 @@ package eventform
 
 import (
 	"fmt"
+	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -12,8 +14,8 @@ import (
 
 var dateFields = []field{
 	{key: "starts", label: "Starts", kind: dateTime},
-	{key: "doors", label: "Doors open", kind: dateTime},
-	{key: "ends", label: "Ends", kind: dateTime},
+	{key: "doors", label: "Doors open", kind: dateTime, folded: true},
+	{key: "ends", label: "Ends", kind: dateTime, folded: true},
 }
 
 var (
@@ -26,8 +28,7 @@ var (
 		fields:  dateFields,
 		columns: dateColumns,
 		shown:   isShow,
-		intro: "Each date has its own seats, and can have its own venue, seating plan and prices. " +
-			"Blank fields use the show's settings. Everything else applies to all dates.",
+		intro:   "Each date has its own seats. Blank fields use the show's settings.",
 	}
 	furtherDates = group{
 		title:   "More dates",
@@ -41,36 +42,82 @@ var (
 	}
 )
 
-// tierPrices begins the key of a date's own price. The name of the tier follows; see Form.path.
-const tierPrices = "price."
-
-// dateColumnsMax is the number of tiers up to which each date has an input for each.
+// dateColumnsMax is the number of tiers, and of add-ons, up to which each date has inputs for each.
 const dateColumnsMax = 8
 
+var doorStaff = field{key: "door_staff", label: "Door staff", kind: ticks, width: 12, options: func(f *Form) []Option {
+	return optionsOf("", f.team, strings.Clone)[1:]
+}, hint: "Invite people with the role check-in under Organization › Team."}
+
+// SetTeam offers the email addresses of the users with the role check-in as door staff.
+func (f *Form) SetTeam(addresses []string) { f.team = addresses }
+
 func dateColumns(f *Form) []field {
-	all := []field{
-		venueOfDate,
+	ownStaff := doorStaff
+	ownStaff.label = "Own door staff"
+	ownStaff.hint = ""
+	ownStaff.shown = func(f *Form, date object) bool { return len(f.team) > 0 || date.get(doorStaff.key) != nil }
+	folded := slices.Concat([]field{
+		{key: "on_sale", label: "Own on-sale", kind: dateTime, hint: "Presales and waiting rooms shift with it."},
 		{key: "venue.name", label: "Different venue", width: 3},
 		{key: "venue.city", label: "City", width: 2},
 		{key: "venue.address", label: "Address", width: 3},
 		{key: timeZone.key, label: timeZone.label, kind: choice, options: func(f *Form) []Option {
 			return append([]Option{{Text: "Same as the show"}}, zones(f)[1:]...)
 		}},
+	}, ownPrices(f), ownTaxRates(f), []field{ownStaff})
+	for i := range folded {
+		folded[i].folded = true
 	}
+	return append([]field{venueOfDate}, folded...)
+}
+
+func ownTaxRates(f *Form) []field {
+	if f.stored.get("checkout") == nil {
+		return nil
+	}
+	return []field{
+		{key: "tax.percent", label: "Own tax rate", kind: percent, standIn: "0", example: f.stored.text("checkout.tax.percent")},
+		{key: "tax.fees", label: "Own tax rate for fees", kind: percent, example: "As for its tickets"},
+		{key: "tax.add_ons", label: "Own tax rate for add-ons", kind: percent, example: "As for its tickets", shown: eventHas("add_ons")},
+	}
+}
+
+// ownPrices returns the inputs for a date's prices. A date has them for the tiers of its seating plan.
+func ownPrices(f *Form) (all []field) {
 	tiersByPlan := map[string][]string{}
+	priceTypes := f.stored.names("price_types")
 	for _, tier := range f.stored.list("tiers") {
 		name := tier.text("name")
-		all = append(all, field{key: tierPrices + name, label: "Own price: " + name, kind: price, example: tier.text("price"),
-			shown: func(f *Form, date object) bool {
-				plan := date.text("venue.plan")
-				if tiersByPlan[plan] == nil {
-					tiersByPlan[plan] = f.tiersOfPlan(plan)
-				}
-				return slices.Contains(tiersByPlan[plan], name)
-			}})
+		shown := func(f *Form, date object) bool {
+			plan := date.text("venue.plan")
+			if tiersByPlan[plan] == nil {
+				tiersByPlan[plan] = f.tiersOfPlan(plan)
+			}
+			return slices.Contains(tiersByPlan[plan], name)
+		}
+		all = append(all, field{key: "price." + name, path: []string{"prices", name}, label: "Own price: " + name, kind: price,
+			example: tier.text("price"), shown: shown})
+		if tier.get("steps") != nil {
+			all = append(all, field{key: "early_price." + name, path: []string{"early_prices", name}, label: "Own early price: " + name,
+				kind: price, shown: shown, hint: "With its own price, a date has an early price only if you enter one."})
+		}
+		for _, priceType := range priceTypes[min(1, len(priceTypes)):min(typeColumnsMax+1, len(priceTypes))] {
+			all = append(all, field{key: "type_price." + url.PathEscape(priceType) + "/" + name, path: []string{"type_prices", priceType, name},
+				label: "Own price for " + priceType + ": " + name, kind: price, shown: shown})
+		}
+	}
+	addOns := f.stored.list("add_ons")
+	for _, addOn := range addOns[:min(len(addOns), dateColumnsMax)] {
+		name := addOn.text("name")
+		all = append(all, field{key: "add_on_price." + name, path: []string{"add_on_prices", name}, label: "Own add-on price: " + name,
+			kind: price, example: addOn.text("price")})
 	}
 	return all
 }
+
+// typeColumnsMax is the number of further price types up to which each date has inputs for each.
+const typeColumnsMax = 3
 
 // tiersOfPlan returns the names of the first tiers that have seats in one of a show's plans, or in its own.
 func (f *Form) tiersOfPlan(plan string) (names []string) {

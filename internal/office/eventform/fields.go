@@ -10,13 +10,11 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode"
-
-	"golang.org/x/text/unicode/norm"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/slug"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
 
@@ -276,17 +274,7 @@ func fromLabel(f *Form, prefix string) string { return ShortName(f.typed[prefix+
 // ShortName turns what a person typed into a URL slug: "Théâtre d'Été" becomes theatre-d-ete.
 func ShortName(typed string) string {
 	const bytesMax = 40
-	plain := strings.Map(func(r rune) rune {
-		switch {
-		case r >= 'a' && r <= 'z', r >= '0' && r <= '9':
-			return r
-		case unicode.Is(unicode.Mn, r):
-			return -1
-		}
-		return ' '
-	}, norm.NFKD.String(strings.ReplaceAll(strings.ToLower(typed), "ß", "ss")))
-	name := strings.Join(strings.Fields(plain), "-")
-	return strings.TrimSuffix(name[:min(len(name), bytesMax)], "-")
+	return slug.Make(typed, bytesMax)
 }
 
 // priceColumns returns a price for each price type that the form has, saved or not. The first type keeps its column while

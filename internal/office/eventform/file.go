@@ -97,7 +97,7 @@ func (o object) set(path []string, value any) {
 	}
 }
 
-// rename replaces the names at a path, and returns the changed value. In the path, * stands for every element of a list.
+// rename replaces the names at a path, and returns the changed value. In the path, * stands for every element of a list or object.
 // A last step ? or ! stands for the keys of an object: with ? those without a new name go, and with ! they stay.
 func rename(value any, path []string, names map[string]string) any {
 	switch v := value.(type) {
@@ -110,6 +110,12 @@ func rename(value any, path []string, names map[string]string) any {
 			v[i] = rename(v[i], path[1:], names)
 		}
 	case object:
+		if path[0] == "*" {
+			for key := range v {
+				v[key] = rename(v[key], path[1:], names)
+			}
+			break
+		}
 		if path[0] != "?" && path[0] != "!" {
 			if inner, ok := v[path[0]]; ok {
 				v[path[0]] = rename(inner, path[1:], names)

@@ -41,6 +41,11 @@ type Form struct {
 	Marked []holdfast.SeatIndex
 	Target string
 
+	taken             map[string][]bool // for some dates, by the seats of spec
+	held              *heldChange
+	openedAllocations []holdfast.AllocationIndex
+	team              []string // the addresses of the users with the role check-in
+
 	spec         *eventspec.Spec // the event as written; nil for a new one
 	stored       object          // its file
 	show         *eventspec.Show // nil for a single event
@@ -189,8 +194,8 @@ func (f *Form) path(x field) []string {
 	if id, ok := strings.CutPrefix(x.key, typePrices); ok {
 		return []string{"prices", f.typed[rowName("price_types", id)+".name"]}
 	}
-	if tier, ok := strings.CutPrefix(x.key, tierPrices); ok {
-		return []string{"prices", tier}
+	if x.path != nil {
+		return x.path
 	}
 	return strings.Split(x.key, ".")
 }
@@ -335,8 +340,8 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 // loaded. It returns "" if there is none.
 func (f *Form) passedName(x field, typed string, loaded map[string]string) string {
 	var names []string
-	if tier, ok := strings.CutPrefix(x.key, tierPrices); ok {
-		names = []string{tier}
+	if x.path != nil {
+		names = x.path[1:]
 	} else if escaped, ok := strings.CutPrefix(x.key, standingKey); ok {
 		section, _ := url.PathUnescape(escaped) // standingColumns has escaped it
 		names = []string{section}
@@ -382,6 +387,14 @@ func (f *Form) Add(list string) {
 				f.Target = newRow + strconv.Itoa(n)
 			}
 		}
+	}
+}
+
+// TickOnlyOpened makes the opened date the only one that is ticked. Call it before Read.
+func (f *Form) TickOnlyOpened() {
+	if _, hasChoice := f.typed[scopeKey]; hasChoice {
+		f.typed[scopeKey] = f.opened.Name
+		f.saved[scopeKey] = f.opened.Name
 	}
 }
 

@@ -24,6 +24,11 @@ func settingIn(parent, path string) field {
 	if priceType, ok := strings.CutPrefix(path, typePrices); ok {
 		return field{label: priceType, kind: price}
 	}
+	for _, prices := range []string{"type_prices", "early_prices", "add_on_prices"} {
+		if names, ok := strings.CutPrefix(path, prices+"."); ok {
+			return field{label: settings()[prices].label + ": " + names, kind: price}
+		}
+	}
 	key, rest, isList := strings.Cut(path, "[")
 	x := settings()[inFile(parent+key)]
 	x.label = cmp.Or(x.label, key)
@@ -102,6 +107,13 @@ var otherSettings = map[string]field{
 			"tier", "When their price category is sold out", "never", "Never")},
 
 	"prices":             {label: "Own prices"},
+	"type_prices":        {label: "Own prices of price types"},
+	"early_prices":       {label: "Own early prices"},
+	"add_on_prices":      {label: "Own prices of add-ons"},
+	"on_sale":            {label: "Own on-sale", kind: dateTime},
+	"tax.percent":        {label: "Own tax rate", kind: percent},
+	"tax.fees":           {label: "Own tax rate for fees", kind: percent},
+	"tax.add_ons":        {label: "Own tax rate for add-ons", kind: percent},
 	"tiers.days":         {label: "Days", kind: ticks, options: options(eventfile.AllDays, "All days")},
 	"entrances.admits":   {label: "Restricted to", kind: ticks, options: options("", "Every ticket")},
 	"tiers.price":        {label: "Price"},

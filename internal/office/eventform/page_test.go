@@ -182,6 +182,9 @@ func addInput(posted url.Values, in eventform.Input) {
 	}
 }
 
+// testedWithSales matches the controls that the dashboard's tests try, because the model of the file does not know their effects.
+var testedWithSales = regexp.MustCompile(`^(Own (on-sale|tax rate|early price|price for|add-on price|door staff)|Dates$)`)
+
 // places returns the inputs that have not been edited.
 func (p *page) places() (all []place) {
 	var priceTypes []string
@@ -191,7 +194,7 @@ func (p *page) places() (all []place) {
 	for _, card := range p.cards {
 		for _, row := range card.Rows {
 			for _, in := range row.Inputs {
-				if in.Control == "fixed" || p.touched[in.Name] || in.Label == "New price type" {
+				if in.Control == "fixed" || p.touched[in.Name] || in.Label == "New price type" || testedWithSales.MatchString(in.Label) {
 					continue
 				}
 				label, key := labelOf(card.List, in, priceTypes)

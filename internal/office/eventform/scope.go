@@ -19,6 +19,7 @@ const scopeKey = "for_dates"
 
 var (
 	datesOfPlan    = scopeGroup("These dates have this seating plan. Those that you do not tick keep it as it is.", (*Form).datesWithPlan)
+	datesOfHolds   = scopeGroup("Seats and quantities change only on the ticked dates. If you tick all, later dates get them too.", (*Form).datesWithPlan)
 	datesOfNewPlan = scopeGroup("Those that you do not tick keep their seats.", func(f *Form) []eventspec.Date { return f.show.Dates })
 )
 
@@ -103,7 +104,7 @@ func (f *Form) narrowToChosen(file object) {
 		f.Fail(scopeKey, "tick at least one date")
 	}
 	for _, date := range file.list("dates") {
-		if !slices.Contains(chosen, date.text("name")) {
+		if !slices.Contains(chosen, date.text("name")) && f.Step != Allocations {
 			delete(date, "allocations")
 		}
 	}
@@ -122,11 +123,14 @@ func (f *Form) narrowToChosen(file object) {
 // the change is only for other venues, because new dates get it.
 func (f *Form) changesPlanInPlace(chosen []string) bool {
 	users := f.datesWithPlan()
+	if f.Step == Allocations { // the dates that are not ticked have overrides instead
+		return true
+	}
 	if slices.ContainsFunc(users, func(d eventspec.Date) bool { return !slices.Contains(chosen, d.Name) }) {
 		return false
 	}
 	isAtShowsVenue := func(d eventspec.Date) bool { return f.venueOf(&d) == f.show.Spec.Details.Venue }
-	return f.opened.Plan != "" || f.Step == Allocations || slices.ContainsFunc(users, isAtShowsVenue)
+	return f.opened.Plan != "" || slices.ContainsFunc(users, isAtShowsVenue)
 }
 
 // widen returns the whole show with the seats of an edited fileOfPlan. The step has only added tiers, so all plans' still fit.
@@ -152,7 +156,7 @@ func (f *Form) widen(edited *eventfile.File) eventfile.File {
 	}
 	for _, d := range f.show.Dates {
 		d.Allocations = f.followAllocations(d.Allocations)
-		if slices.Contains(chosen, d.Name) {
+		if slices.Contains(chosen, d.Name) || inPlace && d.Plan == f.opened.Plan {
 			d.Plan = plan.Name
 			d.Allocations = nil
 			if at := slices.IndexFunc(edited.Dates, func(e eventspec.Date) bool { return e.Name == d.Name }); at >= 0 {

@@ -29,7 +29,7 @@ func fillIn(t rapid.TB, form *eventform.Form, typed map[string]string) {
 	for _, card := range p.cards {
 		for _, in := range card.Rows[0].Inputs {
 			text, isKnown := typed[in.Label]
-			if !isKnown {
+			if !isKnown && !strings.HasPrefix(in.Name, "standing.") { // TestAStandingHoldGetsOnlyAvailableTickets adds an area
 				t.Fatalf("%s has the control %q: give it a value", form.Step.Title, in.Label)
 			}
 			p.enter(in, text)

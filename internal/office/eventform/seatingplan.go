@@ -151,6 +151,7 @@ func arena(capacity, rows, seats int) eventfile.Event {
 			rectangle("Floor", 60-width, width/3+40, width-60, 3*width-60)},
 		Sections: []eventfile.Section{{Name: "Floor", Tier: "Floor", Capacity: uint32(capacity)}},
 	}
+	var blocks []eventfile.Section
 	// x and y of each block in halves of a block's width, and how it is turned.
 	for i, at := range [][3]int{{-2, 1, 90}, {-2, 3, 90}, {-2, 5, 90}, {-1, 6, 0}, {1, 6, 0}, {2, 5, -90}, {2, 3, -90},
 		{2, 1, -90}} {
@@ -161,7 +162,10 @@ func arena(capacity, rows, seats int) eventfile.Event {
 		}
 		s := seatedSection(strconv.Itoa(101+i), x, y, rows, labels, "Lower rows", "Upper rows", rows/2)
 		s.Turn = float64(at[2])
-		seatingPlan.Sections = append(seatingPlan.Sections, s)
+		blocks = append(blocks, s)
+	}
+	for i := range len(blocks) / 2 { // the best seats come first, and opposite blocks are equally near the stage
+		seatingPlan.Sections = append(seatingPlan.Sections, blocks[i], blocks[len(blocks)-1-i])
 	}
 	return seatingPlan
 }

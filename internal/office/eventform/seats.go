@@ -26,25 +26,35 @@ const (
 	tierAction   = "tier:" // the tier's name follows; without one, it is that of newTierKey
 	stageKey     = "stage.side"
 	stageAtPoint = "point"
+
+	standingNameKey     = "standing.name"
+	standingCapacityKey = "standing.capacity"
 )
 
 // Seats is the step for the seat map. It changes Form.Marked.
-var Seats = &Step{Path: "seats", Title: "Seat map", edit: addNewTier, redraw: editSeats, ofPlan: true, groups: []group{
-	datesOfPlan,
-	{title: "Change the selected seats", fields: []field{
-		{key: ActionKey, label: "Change to", kind: choice, width: 6, get: always(""), options: seatActions},
-		{key: newTierKey, label: "Name of the new price category", width: 6, get: always("")},
-	}},
-	{title: "Stage", shown: func(f *Form) bool { return !f.OrderIsFixed },
-		intro: "Best available means nearest to the stage: section by section, and row by row within each.",
-		fields: []field{
-			{key: stageKey, label: "Place the stage", kind: choice, width: 6, get: always(""),
-				options: options("", "Keep its position", "top", "At the top", "bottom", "At the bottom", "left", "On the left",
-					"right", "On the right", "middle", "In the middle", stageAtPoint, "At a point of the drawing")},
-			{key: "stage.x", label: "Horizontal position", kind: number, width: 3, get: always("")},
-			{key: "stage.y", label: "Vertical position", kind: number, width: 3, get: always("")},
+var Seats = &Step{Path: "seats", Title: "Seat map", edit: addToSeatMap, redraw: editSeats, ofPlan: true,
+	InShow: "Price categories, wheelchair spaces and views belong to the seating plan. A block belongs to its date: new dates do not get it.",
+	groups: []group{
+		datesOfPlan,
+		{title: "Change the selected seats", fields: []field{
+			{key: ActionKey, label: "Change to", kind: choice, width: 6, get: always(""), options: seatActions},
+			{key: newTierKey, label: "Name of the new price category", width: 6, get: always("")},
 		}},
-}}
+		{title: "Add a standing area", folded: true, intro: "Such as a floor in front of the stage. It gets a price category of the same name.",
+			fields: []field{
+				{key: standingNameKey, label: "Name of the area", width: 6, example: "Floor", get: always("")},
+				{key: standingCapacityKey, label: "Standing capacity", kind: number, width: 6, get: always("")},
+			}},
+		{title: "Stage", shown: func(f *Form) bool { return !f.OrderIsFixed },
+			intro: "Best available means nearest to the stage: section by section, and row by row within each.",
+			fields: []field{
+				{key: stageKey, label: "Place the stage", kind: choice, width: 6, get: always(""),
+					options: options("", "Keep its position", "top", "At the top", "bottom", "At the bottom", "left", "On the left",
+						"right", "On the right", "middle", "In the middle", stageAtPoint, "At a point of the drawing")},
+				{key: "stage.x", label: "Horizontal position", kind: number, width: 3, get: always("")},
+				{key: "stage.y", label: "Vertical position", kind: number, width: 3, get: always("")},
+			}},
+	}}
 
 // seatChanges are the actions that change a seat itself, in the order of the form.
 var seatChanges = []struct {
@@ -96,6 +106,41 @@ func (f *Form) MarkSections(indexes []string) {
 	}
 	slices.Sort(f.Marked)
 	f.Marked = slices.Compact(f.Marked)
+}
+
+func addToSeatMap(f *Form, file object) {
+	addNewTier(f, file)
+	addStandingArea(f, file)
+}
+
+// addStandingArea adds a section without seats, or sets the capacity of the one that has the name.
+func addStandingArea(f *Form, file object) {
+	name := f.typed[standingNameKey]
+	if name == "" && f.typed[standingCapacityKey] == "" || f.skipped[standingNameKey] {
+		return
+	}
+	capacity, err := strconv.Atoi(f.typed[standingCapacityKey])
+	switch {
+	case name == "":
+		f.Fail(standingNameKey, "fill this in")
+		return
+	case err != nil || capacity < 1 || capacity > holdfast.UnitsPerEventMax:
+		f.Fail(standingCapacityKey, fmt.Sprintf("give a number from 1 to %d", holdfast.UnitsPerEventMax))
+		return
+	}
+	if at := slices.Index(file.names("tiers"), name); at >= 0 && file.list("tiers")[at].get("quantity") != nil {
+		file.list("tiers")[at]["quantity"] = capacity
+		return
+	}
+	if at := slices.Index(file.names("sections"), name); at >= 0 && file.list("sections")[at].get("capacity") != nil {
+		file.list("sections")[at]["capacity"] = capacity
+		return
+	}
+	sections, _ := file["sections"].([]any)
+	f.written[fmt.Sprintf("sections[%d]", len(sections))] = standingNameKey
+	f.written[fmt.Sprintf("tiers[%d]", len(file.list("tiers")))] = standingNameKey
+	f.addTiers(file, []string{name})
+	file["sections"] = append(sections, object{"name": name, "tier": name, "capacity": capacity})
 }
 
 func addNewTier(f *Form, file object) {

@@ -10,19 +10,22 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 // A Step is one page of the editor.
 type Step struct {
 	Path, Title string
-	groups      []group
+	// InShow says what the step's settings mean for the dates of a show.
+	InShow string
+	groups []group
 	// prepare, if set, rearranges the stored event file for the form. edit arranges it back.
 	prepare func(object)
 	// edit, if set, changes the event file after the fields have been written.
 	edit func(*Form, object)
 	// finish, if set, changes the valid event. The result is checked again.
-	finish func(*Form, *eventspec.Spec)
+	finish func(*Form, *eventfile.File)
 	// redraw, if set, returns other seats for the valid event, or nil. Allocations keep their seats by label.
 	redraw func(*Form, *eventspec.Spec) *eventspec.Spec
 	// ofPlan is true if the step is about one seating plan of a show: see scope.go.
@@ -58,6 +61,10 @@ type field struct {
 	example    string // shown while the input is empty: the default, or an example
 	width      int    // in twelfths of the card; 0 means 4
 	options    func(*Form) []Option
+	// path, if set, is the path in place of key, for one that has names. Those follow its first step.
+	path []string
+	// folded puts the field of a list's entry behind that entry's summary.
+	folded bool
 	// shown, if set, says whether the form has the field. entry is the stored entry of the list, or nil.
 	shown func(f *Form, entry object) bool
 	// derive, if set, returns the value for an input that was left empty. prefix begins the names of the entry's inputs.
@@ -97,31 +104,35 @@ var Create = &Step{Path: "new", Title: "New event", edit: setUpNewEvent, groups:
 }}
 
 // Details is the step for what buyers read about the event.
-var Details = &Step{Path: "details", Title: "Details", edit: editDetails, groups: []group{
-	{title: "About the event", fields: []field{
-		title,
-		{key: "description", label: "Description", kind: paragraphs, width: 12,
-			hint: "A blank line starts a new paragraph. **Bold**, *italic*, - lists and [links](https://…) work."},
-		{key: imageKey, label: "Image", kind: imageUpload, width: 6,
-			hint: "A photo or a poster. It is scaled for you; wide ones look best."},
-		{key: "performers", label: "Performers", kind: lines, width: 6, hint: "One per line."},
-	}},
-	{title: "When and where", intro: "All times are local to the venue.", fields: []field{
-		{key: "doors", label: "Doors open", kind: dateTime, shown: isSingle},
-		{key: "starts", label: "Starts", kind: dateTime, shown: hasOwnTimes},
-		{key: "ends", label: "Ends", kind: dateTime, shown: hasOwnTimes},
-		savedVenue,
-		{key: "venue.name", label: "Venue", width: 3}, {key: "venue.city", label: "City", width: 2},
-		{key: "venue.address", label: "Address", width: 3}, timeZone,
-	}},
-	allDates,
-	furtherDates,
-	days,
-	{title: "Contact for buyers", fields: []field{
-		{key: "contact.name", label: "Organizer", width: 6},
-		{key: "contact.email", label: "Email address", kind: mail, width: 6},
-	}},
-}}
+var Details = &Step{Path: "details", Title: "Details", edit: editDetails,
+	InShow: "These are the show's. A date has its own times, and can have its own venue, prices, tax rate, on-sale and door staff.",
+	groups: []group{
+		{title: "About the event", fields: []field{
+			title,
+			{key: "description", label: "Description", kind: paragraphs, width: 12,
+				hint: "A blank line starts a new paragraph. **Bold**, *italic*, - lists and [links](https://…) work."},
+			{key: imageKey, label: "Image", kind: imageUpload, width: 6,
+				hint: "A photo or a poster. It is scaled for you; wide ones look best."},
+			{key: "performers", label: "Performers", kind: lines, width: 6, hint: "One per line."},
+		}},
+		{title: "When and where", intro: "All times are local to the venue.", fields: []field{
+			{key: "doors", label: "Doors open", kind: dateTime, shown: isSingle},
+			{key: "starts", label: "Starts", kind: dateTime, shown: hasOwnTimes},
+			{key: "ends", label: "Ends", kind: dateTime, shown: hasOwnTimes},
+			savedVenue,
+			{key: "venue.name", label: "Venue", width: 3}, {key: "venue.city", label: "City", width: 2},
+			{key: "venue.address", label: "Address", width: 3}, timeZone,
+		}},
+		allDates,
+		furtherDates,
+		days,
+		{title: "Contact for buyers", fields: []field{
+			{key: "contact.name", label: "Organizer", width: 6},
+			{key: "contact.email", label: "Email address", kind: mail, width: 6},
+		}},
+		{title: "Door staff", folded: true, intro: "Tick who may scan here and see the guest list. With nobody ticked, everyone with the role check-in may.",
+			fields: []field{doorStaff}},
+	}}
 
 // SeatingPlan is the step for the sections of the seating plan.
 var SeatingPlan = &Step{Path: "seating", Title: "Seating plan", ofPlan: true, groups: []group{
@@ -158,156 +169,164 @@ var ReplaceSeatingPlan = &Step{Path: "plan", Title: "Seating plan", edit: setSea
 		templateSize("seats", "Seats per row"),
 		templateSize("balcony", "Balcony rows"),
 		{key: PlanKey, label: "Seating plan", kind: planFile, width: 12, get: always(""),
-			hint: "CSV with the columns section, row, seat and, if you like, tier (the price category), x and y; " +
+			hint: "CSV with the columns section, row, seat and, if you like, tier (the price category), x and y. " +
+				"A standing area is one line without row and seat, with the column capacity. Or " +
 				"JSON from the pretix seating plan editor; or a holdfast plan in YAML."},
 	}},
 }}
 
 // Prices is the step for prices, fees, tax and the payment account.
-var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edit: editPrices, groups: []group{
-	{title: "Price types (concessions)", folded: true, list: "price_types", add: "Add a price type", first: []string{"Adult", "Child"},
-		intro:     "Such as adult, child or student. Each adds a price field above, and buyers choose one per ticket.",
-		priceRefs: []string{"tiers.*.prices.?", priceSteps + ".*.prices.?"}, fields: []field{
-			name,
-			{key: "per_order", label: "Maximum per order", kind: number, example: "No limit"},
-			{key: "needs_code", label: "Requires an access code", kind: tick},
+var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edit: editPrices,
+	InShow: "These apply to every date, apart from the prices and tax rates that a date has of its own under Details.",
+	groups: []group{
+		{title: "Price types (concessions)", folded: true, list: "price_types", add: "Add a price type", first: []string{"Adult", "Child"},
+			intro:     "Such as adult, child or student. Each adds a price field above, and buyers choose one per ticket.",
+			priceRefs: []string{"tiers.*.prices.?", priceSteps + ".*.prices.?", "dates.*.type_prices.?"}, fields: []field{
+				name,
+				{key: "per_order", label: "Maximum per order", kind: number, example: "No limit"},
+				{key: "needs_code", label: "Requires an access code", kind: tick},
+			}},
+		ticketTypes,
+		priceCategories,
+		{
+			title:   "Early bird prices",
+			folded:  true,
+			list:    priceSteps,
+			add:     "Add an early bird price",
+			columns: priceColumns,
+			intro:   "An early bird price applies until its end date or until its quantity is sold. If there are several, they apply in this order.",
+			fields: []field{
+				{key: "name", label: "Name", width: 6, example: "Early bird", standIn: anyName},
+				{key: "tier", label: "Price category", kind: choice, width: 6, options: tierRows,
+					get: func(_ *Form, entry object) string { return entry.text("tier") }},
+				{key: "until", label: "Ends", kind: saleTime, width: 6},
+				{key: "seats", label: "Or after this many seats", kind: number, width: 6},
+			},
+		},
+		{title: "Booking fees", folded: true, fields: []field{
+			{key: "checkout.fees.per_seat", label: "Fee per ticket", kind: price},
+			{key: "checkout.fees.per_order", label: "Fee per order", kind: price},
+			{key: "checkout.fees.percent", label: "Percentage fee", kind: percent},
+			{key: "checkout.fees.name", label: "Fee name shown to buyers", example: "Fees"},
+			{key: "checkout.fees.keep", label: "Keep the fees when a buyer asks for a refund", kind: tick, width: 8},
 		}},
-	ticketTypes,
-	priceCategories,
-	{
-		title:   "Early bird prices",
-		folded:  true,
-		list:    priceSteps,
-		add:     "Add an early bird price",
-		columns: priceColumns,
-		intro:   "An early bird price applies until its end date or until its quantity is sold. If there are several, they apply in this order.",
-		fields: []field{
-			{key: "name", label: "Name", width: 6, example: "Early bird", standIn: anyName},
-			{key: "tier", label: "Price category", kind: choice, width: 6, options: tierRows,
-				get: func(_ *Form, entry object) string { return entry.text("tier") }},
-			{key: "until", label: "Ends", kind: saleTime, width: 6},
-			{key: "seats", label: "Or after this many seats", kind: number, width: 6},
+		{title: "Tax", fields: []field{
+			{key: "checkout.tax.percent", label: "Tax rate", kind: percent, standIn: "0", hint: "VAT or sales tax. Enter 0 if you charge no tax."},
+			{key: "checkout.tax.included", label: "Prices and fees include tax", kind: tick, width: 8},
+		}},
+		{title: "Tax on fees and add-ons", folded: true, intro: "Only needed if their rate differs from that of tickets.", fields: []field{
+			{key: "checkout.tax.fees", label: "Tax rate for fees", kind: percent},
+			{key: "checkout.tax.add_ons", label: "Tax rate for add-ons", kind: percent},
+		}},
+		{
+			title:  "Seller details",
+			folded: true,
+			intro:  "Printed on receipts, invoices and credit notes. Documents already issued do not change.",
+			fields: []field{
+				{key: "seller.name", label: "Legal name"},
+				{key: "seller.address", label: "Postal address"},
+				{key: "seller.tax_id", label: "VAT or tax number"},
+				{key: "seller.pay_to", label: "Bank details for invoices"},
+				{key: "seller.invoice_days", label: "Payment terms (days)", kind: number},
+			},
 		},
-	},
-	{title: "Booking fees", folded: true, fields: []field{
-		{key: "checkout.fees.per_seat", label: "Fee per ticket", kind: price},
-		{key: "checkout.fees.per_order", label: "Fee per order", kind: price},
-		{key: "checkout.fees.percent", label: "Percentage fee", kind: percent},
-		{key: "checkout.fees.name", label: "Fee name shown to buyers", example: "Fees"},
-		{key: "checkout.fees.keep", label: "Keep the fees when a buyer asks for a refund", kind: tick, width: 8},
-	}},
-	{title: "Tax", fields: []field{
-		{key: "checkout.tax.percent", label: "Tax rate", kind: percent, standIn: "0", hint: "VAT or sales tax. Enter 0 if you charge no tax."},
-		{key: "checkout.tax.included", label: "Prices and fees include tax", kind: tick, width: 8},
-	}},
-	{title: "Tax on fees and add-ons", folded: true, intro: "Only needed if their rate differs from that of tickets.", fields: []field{
-		{key: "checkout.tax.fees", label: "Tax rate for fees", kind: percent},
-		{key: "checkout.tax.add_ons", label: "Tax rate for add-ons", kind: percent},
-	}},
-	{
-		title:  "Seller details",
-		folded: true,
-		intro:  "Printed on receipts, invoices and credit notes. Documents already issued do not change.",
-		fields: []field{
-			{key: "seller.name", label: "Legal name"},
-			{key: "seller.address", label: "Postal address"},
-			{key: "seller.tax_id", label: "VAT or tax number"},
-			{key: "seller.pay_to", label: "Bank details for invoices"},
-			{key: "seller.invoice_days", label: "Payment terms (days)", kind: number},
-		},
-	},
-	{title: "Payment", fields: []field{
-		currency,
-		{key: accountKey, label: "Account", kind: choice, options: accounts, standIn: "acct"},
-		{key: "checkout.mode", label: "Mode", kind: choice, standIn: "test",
-			options: options("", "No payments", "test", "Test (no real payments)", "live", "Live")},
-		{key: "checkout.methods", label: "Payment methods", kind: lines, width: 6,
-			hint: "One per line, such as card or paypal. Leave empty to offer all that the account has."},
-		{key: "checkout.invoices", label: "Staff can sell by invoice", kind: tick, width: 12},
-	}},
-}}
+		{title: "Payment", fields: []field{
+			currency,
+			{key: accountKey, label: "Account", kind: choice, options: accounts, standIn: "acct"},
+			{key: "checkout.mode", label: "Mode", kind: choice, standIn: "test",
+				options: options("", "No payments", "test", "Test (no real payments)", "live", "Live")},
+			{key: "checkout.methods", label: "Payment methods", kind: lines, width: 6,
+				hint: "One per line, such as card or paypal. Leave empty to offer all that the account has."},
+			{key: "checkout.invoices", label: "Staff can sell by invoice", kind: tick, width: 12},
+		}},
+	}}
 
 // Allocations is the step for the seats that are kept off public sale.
-var Allocations = &Step{Path: "allocations", Title: "Allocations", finish: allocate, ofPlan: true, groups: []group{
-	{title: "Allocations", list: "allocations", add: "Add an allocation", columns: standingColumns,
-		intro: "Keep seats off public sale, for sponsors, the press or members. A code or a phase unlocks them.",
-		refs:  []string{"phases.*.allocations.*", "dates.*.allocations.*.name"}, fields: []field{
-			name,
-			{key: "owner", label: "Held for"},
-			{key: "release", label: "Release unsold seats", kind: saleTime},
-		}},
-}}
+var Allocations = &Step{Path: "allocations", Title: "Allocations", finish: allocate, ofPlan: true,
+	InShow: "An allocation's name and release are the show's. Its seats and quantities belong to each date.",
+	groups: []group{
+		datesOfHolds,
+		{title: "Allocations", list: "allocations", add: "Add an allocation", columns: standingColumns,
+			intro: "Hold seats for the artist, the house, the press or members. The box office, a code or a phase issues them.",
+			refs:  []string{"phases.*.allocations.*", "dates.*.allocations.*.name"}, fields: []field{
+				name,
+				{key: "owner", label: "Held for"},
+				{key: "release", label: "Release unsold seats", kind: saleTime},
+			}},
+	}}
 
 // Phases is the step for the phases of the sale, with their waiting rooms and ballots.
-var Phases = &Step{Path: "phases", Title: "Sale phases", prepare: hideDefaultBeacons, edit: editPhases, groups: []group{
-	{title: "Phases", list: "phases", add: "Add a phase", sortBy: "opens",
-		intro: "Who may buy, and when. Phases, such as a presale, open and close automatically. Without any, you open the sale manually.",
-		fields: append([]field{
-			{key: "name", label: "Name", example: "General sale", standIn: anyName},
-			{key: "opens", label: "Opens", kind: saleTime},
-			{key: "closes", label: "Closes", kind: saleTime, hint: "Leave blank to close when the next phase opens."},
-			{
-				key:   "audience",
-				label: "Who may buy",
-				kind:  audience,
-				options: options("", "Everyone", "codes", "People with an access code", invited,
-					"Invited email addresses"),
-			},
-			{key: "seats_per_order", label: "Tickets per order", kind: number, example: "Event default"},
-			{key: "seats_per_person", label: "Tickets per person", kind: number, example: "Event default"},
-			{key: inviteKey, label: "Invite these email addresses", kind: lines, width: 6, get: always(""),
-				hint: "One per line. Buyers verify their address with an email link. The shop sends no invitations."},
-			{
-				key:   uninviteKey,
-				label: "Remove these email addresses",
-				kind:  lines,
-				width: 6,
-				get:   always(""),
-				shown: hasInvited,
-			},
-			{key: "invited", label: "On the list", kind: fixed, width: 12, get: countInvited, shown: hasInvited},
-			{key: "allocations", label: "Seats on sale", kind: ticks, options: allocationNames,
-				hint: "Leave unticked to sell the public seats.", shown: eventHas("allocations")},
-			{key: "waiting_room", label: "Use a waiting room", kind: tick},
-			{key: "join_before", label: "Open the waiting room early by", kind: minutes, example: "30"},
-		}, ballotFields...)},
-	{title: "Waiting room without phases", shown: hasOwnQueue, fields: []field{
-		{key: "queue.opens", label: "Waiting room opens", kind: dateTime},
-		{key: "queue.draw", label: "Queue positions are drawn", kind: dateTime},
-		{key: "queue.sale", label: "The sale opens", kind: dateTime},
-		{key: "queue", label: "Keep this waiting room", kind: block, width: 12},
-	}},
-	{title: "Waiting room settings", folded: true,
-		intro: "Buyers who come early get a random position when the phase opens. Later ones queue behind them.",
-		fields: []field{
-			{key: "queue.ceiling", label: "Buyers in the shop at once", kind: number,
-				example: strconv.Itoa(eventspec.CeilingDefault)},
-			{key: "queue.rate", label: "Admitted per second", kind: number, example: "No limit"},
-			{key: "queue.session", label: "Time to buy", kind: minutes, example: inMinutes(eventspec.SessionMsDefault)},
-			{
-				key:   "queue.identity",
-				label: "Buyer verification",
-				kind:  choice,
-				options: options("", "None",
-					"link", "Email link", "oidc", "Single sign-on", "assertion", "Through your own site"),
-			},
-			{key: "queue.unweighted", label: "Do not lower the odds of many entries from one IP network", kind: tick, width: 12,
-				hint: "Applies to queues and ballots. Not recommended: a bot can then win by entering many times."},
+var Phases = &Step{Path: "phases", Title: "Sale phases", prepare: hideDefaultBeacons, edit: editPhases,
+	InShow: "These apply to every date. For a date with its own on-sale under Details, they all shift with it.",
+	groups: []group{
+		{title: "Phases", list: "phases", add: "Add a phase", sortBy: "opens",
+			intro: "Who may buy, and when. Phases, such as a presale, open and close automatically. Without any, you open the sale manually.",
+			fields: append([]field{
+				{key: "name", label: "Name", example: "General sale", standIn: anyName},
+				{key: "opens", label: "Opens", kind: saleTime},
+				{key: "closes", label: "Closes", kind: saleTime, hint: "Leave blank to close when the next phase opens."},
+				{
+					key:   "audience",
+					label: "Who may buy",
+					kind:  audience,
+					options: options("", "Everyone", "codes", "People with an access code", invited,
+						"Invited email addresses"),
+				},
+				{key: "seats_per_order", label: "Tickets per order", kind: number, example: "Event default"},
+				{key: "seats_per_person", label: "Tickets per person", kind: number, example: "Event default"},
+				{key: inviteKey, label: "Invite these email addresses", kind: lines, width: 6, get: always(""),
+					hint: "One per line. Buyers verify their address with an email link. The shop sends no invitations."},
+				{
+					key:   uninviteKey,
+					label: "Remove these email addresses",
+					kind:  lines,
+					width: 6,
+					get:   always(""),
+					shown: hasInvited,
+				},
+				{key: "invited", label: "On the list", kind: fixed, width: 12, get: countInvited, shown: hasInvited},
+				{key: "allocations", label: "Seats on sale", kind: ticks, options: allocationNames,
+					hint: "Leave unticked to sell the public seats.", shown: eventHas("allocations")},
+				{key: "waiting_room", label: "Use a waiting room", kind: tick},
+				{key: "join_before", label: "Open the waiting room early by", kind: minutes, example: "30"},
+			}, ballotFields...)},
+		{title: "Waiting room without phases", shown: hasOwnQueue, fields: []field{
+			{key: "queue.opens", label: "Waiting room opens", kind: dateTime},
+			{key: "queue.draw", label: "Queue positions are drawn", kind: dateTime},
+			{key: "queue.sale", label: "The sale opens", kind: dateTime},
+			{key: "queue", label: "Keep this waiting room", kind: block, width: 12},
 		}},
-	{title: "Bot protection",
-		intro: "Protects waiting rooms, ballots, the waitlist and free tickets. Browsers solve the puzzle automatically.",
-		fields: []field{
-			{key: "queue.challenge", label: "Challenge", kind: choice,
-				options: options("", "None", "work", "Invisible puzzle", "captcha", "CAPTCHA")},
-			{
-				key:    "queue.work_bits",
-				label:  "Puzzle difficulty",
-				kind:   number,
-				hint:   "18 is usual. Each step up doubles the time.",
-				derive: func(f *Form, _ string) string { return map[string]string{"work": "18"}[f.typed["queue.challenge"]] },
-			},
-		}},
-}}
+		{title: "Waiting room settings", folded: true,
+			intro: "Buyers who come early get a random position when the phase opens. Later ones queue behind them.",
+			fields: []field{
+				{key: "queue.ceiling", label: "Buyers in the shop at once", kind: number,
+					example: strconv.Itoa(eventspec.CeilingDefault)},
+				{key: "queue.rate", label: "Admitted per second", kind: number, example: "No limit"},
+				{key: "queue.session", label: "Time to buy", kind: minutes, example: inMinutes(eventspec.SessionMsDefault)},
+				{
+					key:   "queue.identity",
+					label: "Buyer verification",
+					kind:  choice,
+					options: options("", "None",
+						"link", "Email link", "oidc", "Single sign-on", "assertion", "Through your own site"),
+				},
+				{key: "queue.unweighted", label: "Do not lower the odds of many entries from one IP network", kind: tick, width: 12,
+					hint: "Applies to queues and ballots. Not recommended: a bot can then win by entering many times."},
+			}},
+		{title: "Bot protection",
+			intro: "Protects waiting rooms, ballots, the waitlist and free tickets. Browsers solve the puzzle automatically.",
+			fields: []field{
+				{key: "queue.challenge", label: "Challenge", kind: choice,
+					options: options("", "None", "work", "Invisible puzzle", "captcha", "CAPTCHA")},
+				{
+					key:    "queue.work_bits",
+					label:  "Puzzle difficulty",
+					kind:   number,
+					hint:   "18 is usual. Each step up doubles the time.",
+					derive: func(f *Form, _ string) string { return map[string]string{"work": "18"}[f.typed["queue.challenge"]] },
+				},
+			}},
+	}}
 
 // Codes is the step for codes. Access codes are not part of the event file: the caller reads their inputs.
 var Codes = &Step{Path: "codes", Title: "Codes", groups: []group{
@@ -367,60 +386,63 @@ var Website = &Step{Path: "website", Title: "Your website", groups: []group{
 }}
 
 // Checkout is the step for limits, transferring and returning tickets, add-ons and questions.
-var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
-	{title: "Limits", fields: []field{
-		{key: "rules.seats_per_hold", label: "Tickets per order", kind: number,
-			example: strconv.Itoa(eventspec.SeatsPerHoldDefault)},
-		{key: "rules.seats_per_buyer", label: "Tickets per person", kind: number,
-			hint: "Checked by email address and card. If blank, a sale with a waiting room or ballot uses the limit per order. Enter “none” for no limit."},
-		{
-			key:     "rules.hold_ttl",
-			label:   "Seats are held for",
-			kind:    minutes,
-			example: inMinutes(eventspec.HoldTTLMsDefault),
-		},
-		{key: "rules.no_orphans", label: "Prevent single-seat gaps", kind: tick, width: 12},
-		{key: "show_stock", label: "Show buyers exactly how many tickets are left", kind: tick, width: 12,
-			hint: "Otherwise buyers only see a notice when few tickets are left."},
-	}},
-	{title: "Transfers, resale and exchanges", fields: []field{
-		{key: "transfers.enabled", label: "Ticket holders can transfer tickets", kind: tick, width: 6},
-		{key: "transfers.until_hours_before", label: "Transfer deadline (hours before the start)", kind: number,
-			width: 6, example: "At the start"},
-		{key: "resale.enabled", label: "Buyers can return tickets for resale", kind: tick, width: 6},
-		{key: "resale.until_hours_before", label: "Return deadline (hours before the start)", kind: number,
-			width: 6, example: "At the start"},
-		{key: "exchanges.enabled", label: "Buyers can exchange and upgrade tickets", kind: tick, width: 6},
-		{key: "exchanges.until_hours_before", label: "Exchange deadline (hours before the start)", kind: number,
-			width: 6, example: "At the start"},
-		{key: "personalized", label: "Personalized tickets", kind: tick, width: 6,
-			hint: "Each ticket has a name for an ID check at the door. Transfers are off, and resale is on."},
-		{key: "ticket_codes.from_hours_before", label: "Delay QR codes until (hours before the start)", kind: number,
-			width: 6, example: "No delay", hint: "Withholding QR codes until shortly before the event deters touts."},
-	}},
-	{title: "Add-ons", folded: true, list: "add_ons", refs: []string{"entrances.*.admits.*"}, add: "New add-on",
-		intro: "Things that buyers can add to their tickets, such as parking or a programme.", fields: []field{
-			{key: "name", label: "Name", width: 3, standIn: anyName},
-			{key: "price", label: "Price", kind: price, width: 3, standIn: "0"},
-			{key: "stock", label: "Stock", kind: number, width: 3, standIn: "1"},
-			{key: "per_order", label: "Maximum per order", kind: number, width: 3, example: "4"},
-			daysField("Redeemable once on each ticked day, or once in total if none is ticked."),
-		}},
-	entrances,
-	{title: "Questions", folded: true, list: "questions", add: "Add a question", intro: "What buyers fill in before they pay.",
-		fields: []field{
-			{key: "label", label: "Question", width: 8, standIn: anyName},
-			{key: "name", label: "Column in reports", standIn: anyName, derive: fromLabel},
-			{key: "type", label: "Answer type", kind: choice,
-				options: options("", "Text", "choice", "Choice from a list", "consent", "Checkbox")},
+var Checkout = &Step{Path: "checkout", Title: "Checkout",
+	InShow: "These apply to every date. Each has the whole stock of an add-on, and can have its own price under Details.",
+	groups: []group{
+		{title: "Limits", fields: []field{
+			{key: "rules.seats_per_hold", label: "Tickets per order", kind: number,
+				example: strconv.Itoa(eventspec.SeatsPerHoldDefault)},
+			{key: "rules.seats_per_buyer", label: "Tickets per person", kind: number,
+				hint: "Checked by email address and card. If blank, a sale with a waiting room or ballot uses the limit per order. Enter “none” for no limit."},
 			{
-				key:     "per",
-				label:   "Asked",
-				kind:    choice,
-				options: options("", "Once per order", "ticket", "For each ticket"),
+				key:     "rules.hold_ttl",
+				label:   "Seats are held for",
+				kind:    minutes,
+				example: inMinutes(eventspec.HoldTTLMsDefault),
 			},
-			{key: "required", label: "Required", kind: tick},
-			{key: "choices", label: "Choices", kind: lines, width: 6, hint: "One per line."},
-			{key: "url", label: "Link to more information", width: 6, example: "https://"},
+			{key: "rules.no_orphans", label: "Prevent single-seat gaps", kind: tick, width: 12},
+			{key: "show_stock", label: "Show buyers exactly how many tickets are left", kind: tick, width: 12,
+				hint: "Otherwise buyers only see a notice when few tickets are left."},
 		}},
-}}
+		{title: "Transfers, resale and exchanges", fields: []field{
+			{key: "transfers.enabled", label: "Ticket holders can transfer tickets", kind: tick, width: 6},
+			{key: "transfers.until_hours_before", label: "Transfer deadline (hours before the start)", kind: number,
+				width: 6, example: "At the start"},
+			{key: "resale.enabled", label: "Buyers can return tickets for resale", kind: tick, width: 6},
+			{key: "resale.until_hours_before", label: "Return deadline (hours before the start)", kind: number,
+				width: 6, example: "At the start"},
+			{key: "exchanges.enabled", label: "Buyers can exchange and upgrade tickets", kind: tick, width: 6},
+			{key: "exchanges.until_hours_before", label: "Exchange deadline (hours before the start)", kind: number,
+				width: 6, example: "At the start"},
+			{key: "personalized", label: "Personalized tickets", kind: tick, width: 6,
+				hint: "Each ticket has a name for an ID check at the door. Transfers are off, and resale is on."},
+			{key: "ticket_codes.from_hours_before", label: "Delay QR codes until (hours before the start)", kind: number,
+				width: 6, example: "No delay", hint: "Withholding QR codes until shortly before the event deters touts."},
+		}},
+		{title: "Add-ons", folded: true, list: "add_ons", refs: []string{"entrances.*.admits.*"}, add: "New add-on",
+			priceRefs: []string{"dates.*.add_on_prices.?"},
+			intro:     "Things that buyers can add to their tickets, such as parking or a programme.", fields: []field{
+				{key: "name", label: "Name", width: 3, standIn: anyName},
+				{key: "price", label: "Price", kind: price, width: 3, standIn: "0"},
+				{key: "stock", label: "Stock", kind: number, width: 3, standIn: "1"},
+				{key: "per_order", label: "Maximum per order", kind: number, width: 3, example: "4"},
+				daysField("Redeemable once on each ticked day, or once in total if none is ticked."),
+			}},
+		entrances,
+		{title: "Questions", folded: true, list: "questions", add: "Add a question", intro: "What buyers fill in before they pay.",
+			fields: []field{
+				{key: "label", label: "Question", width: 8, standIn: anyName},
+				{key: "name", label: "Column in reports", standIn: anyName, derive: fromLabel},
+				{key: "type", label: "Answer type", kind: choice,
+					options: options("", "Text", "choice", "Choice from a list", "consent", "Checkbox")},
+				{
+					key:     "per",
+					label:   "Asked",
+					kind:    choice,
+					options: options("", "Once per order", "ticket", "For each ticket"),
+				},
+				{key: "required", label: "Required", kind: tick},
+				{key: "choices", label: "Choices", kind: lines, width: 6, hint: "One per line."},
+				{key: "url", label: "Link to more information", width: 6, example: "https://"},
+			}},
+	}}

@@ -22,10 +22,10 @@ var (
 
 	tierRefs = []string{"sections.*.tier", "sections.*.rows.*.tier", "sections.*.rows.*.seat_tiers.!", "plans.*.sections.*.tier",
 		"plans.*.sections.*.rows.*.tier", "plans.*.sections.*.rows.*.seat_tiers.!", "entrances.*.admits.*"}
-	tierPriceRefs = []string{"dates.*.prices.?"}
+	tierPriceRefs = []string{"dates.*.prices.?", "dates.*.early_prices.?", "dates.*.type_prices.*.?"}
 	tierFields    = []field{
 		name,
-		{key: "description", label: "Description", example: "For unseated events"},
+		{key: "description", label: "Description", example: "What it includes"},
 		{key: "per_person", label: "Limit per person", kind: number, example: "No limit"},
 		{key: "days", label: "Days", kind: ticks, shown: eventHas("days"), options: func(f *Form) []Option {
 			return append([]Option{{Value: eventfile.AllDays, Text: "All days"}}, namesOf("days", "")(f)[1:]...)

@@ -26,7 +26,7 @@ var (
 		hint:    "The event gets a copy of its name, address, time zone and seating plan.",
 		shown:   func(f *Form, _ object) bool { return len(f.venues) > 0 },
 		options: func(f *Form) []Option { return append([]Option{{Text: "As entered here"}}, f.savedVenueOptions()...) }}
-	venueOfDate = field{key: savedVenue.key, label: "Venue and seating plan", kind: choice, width: 12, get: always(""),
+	venueOfDate = field{key: savedVenue.key, label: "Venue and seating plan", kind: choice, width: 8, get: always(""),
 		options: venuesOfDate}
 )
 
@@ -184,7 +184,9 @@ func withoutUnusedTiers(file *eventfile.File) eventfile.Event {
 	described := file.Describe()
 	described.Tiers = slices.DeleteFunc(described.Tiers, func(t eventfile.Tier) bool { return unused[t.Name] })
 	for _, date := range described.Dates {
-		maps.DeleteFunc(date.Prices, func(tier string, _ eventfile.Price) bool { return unused[tier] })
+		for _, prices := range append(slices.Collect(maps.Values(date.TypePrices)), date.Prices, date.EarlyPrices) {
+			maps.DeleteFunc(prices, func(tier string, _ eventfile.Price) bool { return unused[tier] })
+		}
 	}
 	return described
 }

@@ -30,6 +30,10 @@ type Row struct {
 	Gone   bool   // that box is ticked
 	Error  string
 	Inputs []Input
+	// Summary says what is set in the folded inputs. They start open if one has a mistake, or the row is new.
+	Summary   string
+	HasFolded bool
+	IsOpen    bool
 }
 
 // Input is one control.
@@ -41,7 +45,7 @@ type Input struct {
 	Width                int    // in twelfths
 	Options              []Option
 	Error                string
-	Focus                bool
+	Focus, Folded        bool
 	Distance             *Distance // only for the control saletime
 }
 
@@ -70,11 +74,12 @@ func (f *Form) Cards() []Card {
 			for j, x := range r.fields {
 				in := f.input(r.prefix+x.key, x)
 				in.Focus = j == 0 && r.name != "" && r.name == f.focus
-				out.Inputs = append(out.Inputs, in)
+				out.add(in)
 				if g.list != "" || in.Error != "" || in.Value != "" {
 					card.InUse = true
 				}
 			}
+			out.IsOpen = out.IsOpen || r.entry == nil
 			card.Rows = append(card.Rows, out)
 		}
 		if card.Foldable {
@@ -86,6 +91,23 @@ func (f *Form) Cards() []Card {
 	return append(common, foldable...)
 }
 
+func (r *Row) add(in Input) {
+	r.Inputs = append(r.Inputs, in)
+	if !in.Folded {
+		return
+	}
+	r.HasFolded = true
+	r.IsOpen = r.IsOpen || in.Error != ""
+	if in.Value == "" || strings.HasSuffix(in.Name, ".address") || strings.HasSuffix(in.Name, timeZone.key) {
+		return
+	}
+	value := strings.ReplaceAll(in.Value, "\n", ", ")
+	if in.Control == controls[dateTime] {
+		value = strings.Replace(value, "T", " ", 1)
+	}
+	r.Summary = strings.TrimPrefix(r.Summary+" · "+strings.TrimSpace(in.Label+" "+value+" "+in.After), " · ")
+}
+
 func (f *Form) input(name string, x field) Input {
 	in := Input{
 		Anchor:  anchor(name),
@@ -95,6 +117,7 @@ func (f *Form) input(name string, x field) Input {
 		Value:   f.typed[name],
 		Example: x.example,
 		Hint:    x.hint,
+		Folded:  x.folded,
 		Width:   cmp.Or(x.width, 4),
 		Error:   f.errors[name],
 	}

@@ -87,15 +87,36 @@ func init() {
 		}
 		pretend := func(s *eventspec.Spec, o *holdfast.Order) error {
 			s.Status = eventspec.StatusCancelled
-			for i, t := range o.Tickets {
-				if !t.Ended {
-					o.Tickets[i].Status = holdfast.TicketEventCancelled
-				}
-			}
-			return nil
+			return c.pretendRefund(o)
 		}
 		return c.announcement(holdfast.NotificationEventCancelled, query.AffectedRequest{AllDates: in.AllDates}, change, in.Text, pretend)
 	})
+}
+
+// pretendRefund asks the shard what the cancellation of its event would refund, and writes that into o.
+func (c *Call) pretendRefund(o *holdfast.Order) error {
+	preview, err := conn.Ask(c, c.Client, o.Event, query.RefundPreview,
+		command.Refund{Order: o.ID, Reason: holdfast.RefundOrganizer, EvenIfUsed: true})
+	if err != nil {
+		return err
+	}
+	o.Tickets = slices.Clone(o.Tickets)
+	for i, t := range o.Tickets {
+		if !t.Ended {
+			o.Tickets[i].Status = holdfast.TicketEventCancelled
+			o.Tickets[i].Refunded = preview.Refused == 0
+			o.Tickets[i].Ended = preview.Refused == 0
+		}
+	}
+	for _, part := range preview.Orders {
+		if part.Order == o.ID {
+			o.Entries = append(slices.Clip(o.Entries), part.Entry)
+		}
+	}
+	for _, payout := range preview.Payouts {
+		o.Refunds = append(slices.Clip(o.Refunds), holdfast.Refund{State: payout.State, Method: payout.Method, AmountMinor: payout.AmountMinor})
+	}
+	return nil
 }
 
 // setReturnsAfter asks the shard what the buyer could return after a postponement, and writes that into o.

@@ -147,6 +147,7 @@ func newScan(e *view.Event, s holdfast.Scan) organizer.Scan {
 	}
 	if s.Known {
 		out.Seat = e.Layout.Label(s.Seat)
+		out.Category = e.Layout.Category(s.Seat, s.Tier)
 		if !e.Layout.IsAddOn(s.Seat) {
 			out.PriceType = e.Layout.PriceType(s.Type)
 		}

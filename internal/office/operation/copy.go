@@ -276,11 +276,11 @@ func repeatDate(c *Call, in *organizer.Repetition) (list organizer.DateList, _ e
 		if slices.ContainsFunc(existing, isThatWeek) {
 			continue
 		}
-		date := dateLike(&c.Event.Spec, start, c.Event.Spec.TimeZone.Name)
-		date.Venue = like.Venue
-		date.TimeZone = like.TimeZone
-		date.Plan = like.Plan
-		date.Prices = like.Prices
+		times := dateLike(&c.Event.Spec, start, c.Event.Spec.TimeZone.Name)
+		date := like.Repeated()
+		date.Doors = times.Doors
+		date.Starts = times.Starts
+		date.Ends = times.Ends
 		show.Dates = append(show.Dates, date)
 	}
 	if len(show.Dates) == listed {

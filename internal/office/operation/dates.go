@@ -3,12 +3,14 @@ package operation
 // This file has the operations on the dates of a show.
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 )
 
 func init() {
@@ -19,6 +21,11 @@ func init() {
 			list.Items = append(list.Items, c.eventForRole(date))
 		}
 		return list, err
+	})
+	handle(pagedata.DateSummaries, func(c *Call, in *holdfast.EventFilter) ([]holdfast.EventSummary, error) {
+		page, err := c.eventPage(holdfast.EventFilter{Show: in.Show})
+		slices.SortStableFunc(page.Events, func(a, b holdfast.EventSummary) int { return cmp.Compare(a.StartsMs, b.StartsMs) })
+		return page.Events, err
 	})
 }
 

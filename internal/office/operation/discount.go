@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"strconv"
@@ -25,12 +26,9 @@ func parseDiscount(in *organizer.Discount) (holdfast.Discount, error) {
 	if strings.TrimSpace(in.Promo) != "" {
 		d.Promo = eventspec.PromoOf(in.Promo)
 	}
-	if in.DiscountPercent != "" {
-		percent, err := strconv.ParseFloat(in.DiscountPercent, 64)
-		if err != nil || !(percent >= 0 && percent <= 100) {
-			return d, apierror.Invalid("discount_percent", "give a percentage from 0 to 100, such as 12.5")
-		}
-		d.Bps = uint16(math.Round(percent * 100))
+	var ok bool
+	if d.Bps, ok = parsePercent(in.DiscountPercent); !ok {
+		return d, apierror.Invalid("discount_percent", wantPercent)
 	}
 	return d, command.ValidDiscount(d)
 }
@@ -67,4 +65,15 @@ func explainCode(err error) error {
 		refusal.Field = "access_code"
 	}
 	return err
+}
+
+const wantPercent = "give a percentage from 0 to 100, such as 12.5"
+
+// parsePercent returns a percentage in basis points. An empty text is 0.
+func parsePercent(text string) (bps uint16, ok bool) {
+	percent, err := strconv.ParseFloat(cmp.Or(strings.TrimSpace(text), "0"), 64)
+	if err != nil || !(percent >= 0 && percent <= 100) {
+		return 0, false
+	}
+	return uint16(math.Round(percent * 100)), true
 }

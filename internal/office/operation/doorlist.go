@@ -83,7 +83,7 @@ func encodeDoorList(list organizer.DoorList, e *view.Event, tickets []holdfast.D
 func newDoorTicket(e *view.Event, t holdfast.DoorTicket) organizer.DoorTicket {
 	out := organizer.DoorTicket{Ticket: t.Ref.String(), Check: t.Ref.Check, Version: t.Ref.Version,
 		TransferredVersion: t.TransferredVersion, AddOn: t.AddOn, InvoiceOpen: t.InvoiceOpen,
-		Seat: e.Layout.Label(t.Seat), Days: slices.Collect(t.Days.All())}
+		Seat: e.Layout.Label(t.Seat), Category: e.Layout.Category(t.Seat, t.SoldTier), Days: slices.Collect(t.Days.All())}
 	if len(e.Spec.Entrances) > 0 {
 		out.Tier = int(t.Tier)
 	}

@@ -228,7 +228,7 @@ func newShowPlan(file *eventplan.FilePlan) (organizer.Plan, error) {
 		switch {
 		case p.Action == "create":
 			added = append(added, eventplan.Difference{Field: date, After: "new"})
-			if warning := eventcheck.SaleTimes(shown); warning != "" && file.Version != 0 {
+			if warning := eventcheck.SaleTimes(shown, time.Now()); warning != "" && file.Version != 0 {
 				out.Warnings = append(out.Warnings, label+": "+warning)
 			}
 		case p.Action == "delete":

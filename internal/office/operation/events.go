@@ -33,6 +33,15 @@ func init() {
 		for _, result := range eventcheck.Run(c, c.Client, c.Event, c.Members, nil, c.now()) {
 			out.Checks = append(out.Checks, organizer.Check(result))
 		}
+		if len(c.Event.Dates) > 0 && c.Event.Spec.Status == eventspec.StatusDraft {
+			dates, err := c.DataClient.Dates(c, c.Event)
+			if err != nil {
+				return out, err
+			}
+			for _, result := range eventcheck.OtherDrafts(c.Event, dates, c.now()) {
+				out.Checks = append(out.Checks, organizer.Check(result))
+			}
+		}
 		for _, result := range c.checkPaymentKey() {
 			out.Checks = append(out.Checks, organizer.Check(result))
 		}

@@ -143,6 +143,9 @@ var expensiveRows = map[*organizer.Row]budget.Kind{
 	pagedata.File.Row:           budget.File,
 
 	organizer.GetStatement.Row:             budget.Search,
+	organizer.ExportStatement.Row:          budget.Search,
+	organizer.SetDeduction.Row:             budget.Search,
+	organizer.ListAllocations.Row:          budget.Search,
 	organizer.PreviewPostponement.Row:      budget.Search,
 	organizer.PreviewVenueChange.Row:       budget.Search,
 	organizer.PreviewCancellation.Row:      budget.Search,

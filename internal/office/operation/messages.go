@@ -57,6 +57,9 @@ func previewHolderEmail(c *Call, in *organizer.HolderEmail) (out organizer.Annou
 	if err != nil {
 		return out, err
 	}
+	anyone := ordersummary.New(holdfast.Order{}, c.Event.Spec, c.Event.Layout)
+	purchase := ordersummary.Purchase{Summaries: []ordersummary.Summary{anyone}}
+	about := []holdfast.OrderID{anyone.Order}
 	reason := holdfast.NotificationMessage
 	if in.Waitlist {
 		waitlist, err := c.readWaitlist(math.MaxUint32)
@@ -74,10 +77,14 @@ func previewHolderEmail(c *Call, in *organizer.HolderEmail) (out organizer.Annou
 		out.Change = "Each person who holds a ticket gets this email once."
 		out.Orders = affected.Orders
 		out.Emails = affected.Holders
+		if affected.Holders > 0 {
+			unchanged := func(*eventspec.Spec, *holdfast.Order) error { return nil }
+			if purchase, about, err = c.pretendChange(affected.Example, affected.Dates, unchanged); err != nil {
+				return out, err
+			}
+		}
 	}
-	anyone := ordersummary.New(holdfast.Order{}, c.Event.Spec, c.Event.Layout)
-	purchase := ordersummary.Purchase{Summaries: []ordersummary.Summary{anyone}}
-	err = c.previewEmail(&out, purchase, []holdfast.OrderID{anyone.Order}, reason, words)
+	err = c.previewEmail(&out, purchase, about, reason, words)
 	return out, err
 }
 
@@ -96,14 +103,44 @@ func (c *Call) pretendChange(example holdfast.OrderID, dates []holdfast.EventID,
 		}
 		isOpen := slices.ContainsFunc(o.Tickets, func(t holdfast.Ticket) bool { return !t.Ended })
 		if isOpen && (dates == nil || slices.Contains(dates, o.Event.ID)) {
+			booked := len(o.Entries)
 			if err := pretend(&event.Spec, &o); err != nil {
 				return p, nil, err
+			}
+			for _, entry := range o.Entries[booked:] {
+				p.Breakdown = withoutDate(p.Breakdown, o.Event.ID, entry)
 			}
 			changed = append(changed, o.ID)
 		}
 		p.Summaries = append(p.Summaries, ordersummary.New(o, event.Spec, event.Layout))
 	}
 	return p, changed, nil
+}
+
+// withoutDate returns the breakdown of a purchase after a ledger entry has refunded its tickets for one date.
+func withoutDate(b holdfast.Breakdown, date holdfast.EventID, refund holdfast.LedgerEntry) holdfast.Breakdown {
+	amounts := refund.Amounts()
+	b.Total.AmountMinor += amounts.Total()
+	if b.Total.AmountMinor == 0 {
+		return holdfast.Breakdown{Total: b.Total}
+	}
+	rest := amounts.Total()
+	b.Items = slices.DeleteFunc(slices.Clone(b.Items), func(item holdfast.BreakdownItem) bool {
+		if item.Event == date {
+			rest += item.AmountMinor
+		}
+		return item.Event == date
+	})
+	for _, part := range refund.Parts {
+		if part.Kind == holdfast.PartOrderFee {
+			b.OrderFeeMinor += part.Amounts.Total()
+			rest -= part.Amounts.Total()
+		}
+	}
+	b.DiscountMinor += rest
+	b.FeesMinor += amounts.FeesMinor
+	b.TaxMinor += amounts.Tax()
+	return b
 }
 
 // previewEmail sets the email of an announcement to that about some orders of a purchase.
@@ -116,6 +153,7 @@ func (c *Call) previewEmail(out *organizer.Announcement, p ordersummary.Purchase
 	message, err := mail.Preview(p, about, reason, words, c.PublicURL+"/o/…", b, cmp.Or(c.Locale, locale.English))
 	out.Subject = message.Subject
 	out.Text = message.Text
+	out.HTML = message.HTML
 	return err
 }
 

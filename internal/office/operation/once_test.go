@@ -327,7 +327,7 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 }
 
 // withoutKey has the operations that use POST and take no idempotency key, although they change something.
-var withoutKey = []*organizer.Row{organizer.EraseBuyer.Row, organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
+var withoutKey = []*organizer.Row{organizer.SetDeduction.Row, organizer.EraseBuyer.Row, organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
 	organizer.CreateAPIKey.Row, organizer.UndoScan.Row, organizer.CreateWebhook.Row,
 	organizer.CopyShow.Row, organizer.RepeatDate.Row,
 	organizer.StopRehearsal.Row,         // see TestARehearsalStartsAndStopsOnce
@@ -353,6 +353,7 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 	gala := organizer.EventRef{Event: "gala"}
 	s.twice(stepOf(organizer.CopyShow, organizer.ShowCopy{EventRef: gala, Name: "ball", Starts: []string{"2092-01-04 20:00"}}))
 	s.twice(stepOf(organizer.RepeatDate, organizer.Repetition{EventRef: organizer.EventRef{Event: "ball"}, Weeks: 2}))
+	s.twice(stepOf(organizer.SetDeduction, organizer.DeductionRequest{EventRef: gala, Name: "Rent", Amount: "5"}))
 	s.twice(stepOf(organizer.DeleteEvent, gala))
 	do(s, organizer.CreateEvent, fileOf("revue"))
 	do(s, organizer.OpenSale, organizer.EventAction{Event: "revue"})

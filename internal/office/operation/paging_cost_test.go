@@ -37,7 +37,7 @@ func TestEveryListHasPagesOrFitsOnOne(t *testing.T) {
 	// These have items, but add something up, describe a change, or are one document.
 	noLists := []reflect.Type{reflect.TypeFor[organizer.Checks](), reflect.TypeFor[organizer.CodeGroups](),
 		reflect.TypeFor[organizer.SeatChangeList](), reflect.TypeFor[organizer.Translations](), reflect.TypeFor[organizer.Review](),
-		reflect.TypeFor[organizer.PersonalData]()}
+		reflect.TypeFor[organizer.PersonalData](), reflect.TypeFor[organizer.AllocationList]()}
 	for _, row := range organizer.All() {
 		if row.Response.Kind() != reflect.Struct || slices.Contains(noLists, row.Response) {
 			continue

@@ -206,7 +206,7 @@ func saleAfterPostponement(old eventspec.Spec, to *command.PostponeEvent, now ti
 			text += fmt.Sprintf(" %s on %s.", eventcheck.Happens(t), eventinfo.Date(t.Time.UnixMs, &next, locale.English))
 		}
 	}
-	if warning := eventcheck.SaleTimes(&next); warning != "" {
+	if warning := eventcheck.SaleTimes(&next, now); warning != "" {
 		text += " Warning: " + warning + "."
 	}
 	return text

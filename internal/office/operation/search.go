@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
-	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
@@ -48,9 +48,6 @@ func findOrders(c *Call, in *organizer.FindRequest) (out organizer.FoundOrders, 
 	if s.limit, err = pageLimit(in.Limit); err != nil {
 		return out, err
 	}
-	if strings.TrimSpace(in.Query)+in.State+in.Event+in.Show == "" {
-		return out, apierror.Invalid("query", "give a name, an address, a code or a seat")
-	}
 	free, err := c.beginSearch(in.State)
 	if err != nil {
 		return out, err
@@ -58,6 +55,9 @@ func findOrders(c *Call, in *organizer.FindRequest) (out organizer.FoundOrders, 
 	defer free()
 	ctx, cancel := context.WithTimeout(c, SearchTimeMax)
 	defer cancel()
+	if strings.TrimSpace(in.Query)+in.State == "" {
+		return s.latest(ctx)
+	}
 	if err := s.parseCursor(); err != nil {
 		return out, err
 	}
@@ -143,15 +143,21 @@ func withinBudget(all iter.Seq2[query.EventWithOrders, error]) (events []query.E
 	return events, nil
 }
 
-// runOn searches the events of a list. Its followers can name the events of a shard that has no leader, so that the other
-// shards are searched, and the response says what is missing.
-func (s *orderSearch) runOn(ctx context.Context, list eventLister, lookUp bool) (organizer.FoundOrders, error) {
+// listEvents lets the followers name the events of a shard that has no leader, so that the other shards are searched, and the
+// response says what is missing.
+func (s *orderSearch) listEvents(list eventLister) ([]query.EventWithOrders, error) {
 	waiting, cancel := context.WithTimeout(s, leaderWait)
 	defer cancel()
 	events, err := list(waiting)
 	if errors.Is(err, holdfast.Unavailable) {
-		events, err = list(s, conn.AllowStale())
+		return list(s, conn.AllowStale())
 	}
+	return events, err
+}
+
+// runOn searches the events of a list.
+func (s *orderSearch) runOn(ctx context.Context, list eventLister, lookUp bool) (organizer.FoundOrders, error) {
+	events, err := s.listEvents(list)
 	if err != nil {
 		return organizer.FoundOrders{}, err
 	}
@@ -236,21 +242,31 @@ func (s *orderSearch) searchEvent(ctx context.Context, e *view.Event, lookUp boo
 		if len(*list) > s.limit || !ordersearch.IsInState(&match.Order, s.in.State) || hasPurchase(*list, match.PurchaseID()) {
 			continue
 		}
-		item := organizer.FoundOrder{Order: c.ShowOrder(match.Order), Similar: match.Similar,
-			StartsAt: utc(e.Spec.Details.Starts), TimeZone: e.Spec.TimeZone.Name}
-		if len(item.Links) > 0 {
-			purchase, err := c.readPurchase(finder, match.ID, dates)
-			if err != nil {
-				return err
-			}
-			item.Purchase = new(orderjson.Purchase(&purchase))
+		item, err := c.foundOrder(match.Order, dates)
+		if err != nil {
+			return err
 		}
+		item.Similar = match.Similar
 		*list = append(*list, item)
 		if len(found.exact) > s.limit {
 			break
 		}
 	}
 	return nil
+}
+
+// foundOrder returns an order of the call's event as a search lists it. dates keeps the events that it reads.
+func (c *Call) foundOrder(o report.Order, dates map[holdfast.EventID]*view.Event) (organizer.FoundOrder, error) {
+	spec := &c.Event.Spec
+	item := organizer.FoundOrder{Order: c.ShowOrder(o), StartsAt: utc(spec.Details.Starts), TimeZone: spec.TimeZone.Name}
+	if len(item.Links) == 0 {
+		return item, nil
+	}
+	purchase, err := c.readPurchase(c.finder(), o.ID, dates)
+	if err == nil {
+		item.Purchase = new(orderjson.Purchase(&purchase))
+	}
+	return item, err
 }
 
 // hasPurchase reports whether another order of a purchase was found already.

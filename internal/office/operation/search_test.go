@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // sellTo creates an event of the caller's organization, and sells one ticket to each name. It returns the orders.
@@ -88,10 +87,6 @@ func TestASearchStopsAtItsBudget(t *testing.T) {
 	s.finds(organizer.FindRequest{Query: "meier@example.org"}, "first:Meier")
 	cursor := s.finds(organizer.FindRequest{Query: "meier"}, "more")
 	s.finds(organizer.FindRequest{Query: "meier", Cursor: cursor}, "first:Meier")
-	if _, err := organizer.FindOrders.Call(t.Context(), s.owner, organizer.FindRequest{}); !errors.Is(err,
-		holdfast.Invalid) {
-		t.Errorf("a search for nothing: %v, want %v", err, holdfast.Invalid)
-	}
 }
 
 func TestASearchHasPagesWithinAnEvent(t *testing.T) {
@@ -103,8 +98,9 @@ func TestASearchHasPagesWithinAnEvent(t *testing.T) {
 		s.finds(organizer.FindRequest{Query: text, Limit: 2, Cursor: cursor}, "summer:Rossi spring:Rossi")
 	}
 	all := organizer.FindRequest{Event: "summer", Limit: 3}
-	all.Cursor = s.finds(all, "summer:Rossi summer:Lopez summer:Rossi more")
+	all.Cursor = s.finds(all, "summer:Rossi summer:Rossi summer:Lopez more")
 	s.finds(all, "summer:Rossi")
+	s.finds(organizer.FindRequest{}, "summer:Rossi summer:Rossi summer:Lopez summer:Rossi spring:Rossi spring:Lopez")
 	all.Event = "spring"
 	if _, err := organizer.FindOrders.Call(t.Context(), s.owner, all); !errors.Is(err, errCursor) {
 		t.Errorf("the cursor of another event: %v, want %v", err, errCursor)

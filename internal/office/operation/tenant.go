@@ -20,6 +20,8 @@ import (
 
 var errEvent = apierror.NotFound("event in your organization")
 
+var errNotDoorStaff = &holdfast.Error{Kind: holdfast.Denied, Message: "you are not among the door staff of this date; ask an owner"}
+
 // userFor returns the caller's role in the organization that the call is about. e may be nil.
 func (a *caller) userFor(e *view.Event) (holdfast.User, error) {
 	organization := a.organization
@@ -34,6 +36,8 @@ func (a *caller) userFor(e *view.Event) (holdfast.User, error) {
 	switch {
 	case a.operator:
 		return holdfast.User{Organization: organization}, nil
+	case at >= 0 && e != nil && !e.Spec.AdmitsStaff(a.roles[at]):
+		return holdfast.User{}, errNotDoorStaff
 	case at >= 0:
 		return a.roles[at], nil
 	case e != nil:

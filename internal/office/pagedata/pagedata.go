@@ -20,6 +20,9 @@ var (
 	Event = unlimited(define[organizer.EventRef, OwnEvent]("event", organizer.AllStaff))
 	// Dates reads all dates of an event's show, ordered by their start.
 	Dates = define[organizer.EventRef, []view.Event]("dates", organizer.AllStaff)
+	// DateSummaries lists the dates of a show by their start, without reading them. Every page of a date needs it, so it does not
+	// count against the rate limit.
+	DateSummaries = unlimited(define[holdfast.EventFilter, []holdfast.EventSummary]("dateSummaries", organizer.AllStaff))
 	// Events reads a page of the organization's events, with the figures of those that are in memory.
 	Events = define[holdfast.EventFilter, EventPage]("events", organizer.AllStaff)
 	// Sales reads the figures of an event's sale.

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 	"golang.org/x/text/language"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
@@ -301,22 +303,21 @@ var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
 // A ticket that was transferred has a row of its own, under its holder's name.
 func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	unsorted := rowsOf(e, orders, func(o *Order) (rows [][]any) {
-		add := func(name string, seats ...holdfast.SeatIndex) {
-			rows = append(rows,
-				[]any{name, len(e.Layout.Tickets(seats)), e.Layout.Labels(seats), o.ID.String(), o.Code.String()})
+		add := func(name string, tickets ...holdfast.Ticket) {
+			admissions := slices.DeleteFunc(slices.Clone(tickets), func(t holdfast.Ticket) bool { return t.AddOn })
+			rows = append(rows, []any{name, len(admissions), labelsByCategory(e.Layout, tickets), o.ID.String(), o.Code.String()})
 		}
-		var seats []holdfast.SeatIndex
+		var together []holdfast.Ticket
 		for _, t := range o.Tickets {
 			hasOwnName := !t.Holder.IsZero() || e.Spec.Personalized && !t.AddOn
 			if t.Valid() && hasOwnName {
-				add(o.GuestOf(t), t.Seat)
+				add(o.GuestOf(t), t)
 			} else if t.Valid() {
-				seats = append(seats, t.Seat)
+				together = append(together, t)
 			}
 		}
-		name := o.ListedName()
-		if len(seats) > 0 {
-			add(name, seats...)
+		if len(together) > 0 {
+			add(o.ListedName(), together...)
 		}
 		return rows
 	})
@@ -347,6 +348,20 @@ func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		rowSeq(rows)(yield)
 	}
 	return sheet.Table{Name: "Guests", Columns: []string{"name", "tickets", "seats", "order", "code"}, Rows: sorted}
+}
+
+// labelsByCategory lists the seats of some tickets, each group followed by its price category if that says more.
+func labelsByCategory(layout *eventspec.Layout, tickets []holdfast.Ticket) string {
+	seats := map[string][]holdfast.SeatIndex{}
+	for _, t := range tickets {
+		category := layout.Category(t.Seat, t.Tier)
+		seats[category] = append(seats[category], t.Seat)
+	}
+	var groups []string
+	for _, category := range slices.Backward(slices.Sorted(maps.Keys(seats))) { // add-ons have none, and come last
+		groups = append(groups, strings.TrimSuffix(layout.Labels(seats[category])+" ("+category+")", " ()"))
+	}
+	return strings.Join(groups, "; ")
 }
 
 func rowSeq(rows [][]any) iter.Seq2[[]any, error] {

@@ -22,7 +22,8 @@ func NewOverview(s *view.Sales) *organizer.Overview {
 		Status:    statusAt(e, s.AtMs),
 		Currency:  e.Spec.Currency,
 		Orders:    e.Orders,
-		Available: e.Available.Total.Tickets,
+		Available: e.Available.Total.Tickets - e.OnHold(s.AtMs),
+		OnHold:    e.OnHold(s.AtMs),
 		Blocked:   e.Total.Blocked,
 		Figures:   s.Figures,
 		Alerts:    alerts(s),
@@ -87,8 +88,9 @@ func RefreshInterval(orders int) time.Duration {
 
 func addBreakdowns(o *organizer.Overview, s *view.Sales) {
 	var tiers, addOns, types, phases []organizer.BreakdownRow
+	onHold := onHoldByTier(s)
 	for i, g := range s.Tiers {
-		row := (organizer.BreakdownRow{Group: g, Available: s.Event.Available.Tiers[i].Tickets})
+		row := organizer.BreakdownRow{Group: g, Available: max(s.Event.Available.Tiers[i].Tickets-onHold[i], 0)}
 		switch {
 		case s.Event.Tiers[i] == holdfast.Counts{} && g.RevenueMinor == 0 && g.NetSold() == 0: // skip tiers without seats
 		case s.Event.Spec.Tiers[i].AddOn:
@@ -120,6 +122,20 @@ func addBreakdowns(o *organizer.Overview, s *view.Sales) {
 		{By: "phase", Shared: true, Rows: phases},
 	}
 	o.Breakdowns = slices.DeleteFunc(all, func(b organizer.Breakdown) bool { return len(b.Rows) == 0 })
+}
+
+func onHoldByTier(s *view.Sales) []int {
+	e := &s.Event
+	tickets := make([]int, len(s.Tiers))
+	if e.OnHold(s.AtMs) == 0 {
+		return tickets
+	}
+	for seat, a := range e.Layout.Allocations(&e.Spec) {
+		if s.Seats[seat] == view.Heat(holdfast.Available) && e.Spec.IsOnHold(a, s.AtMs) {
+			tickets[e.Layout.Tier(holdfast.SeatIndex(seat))]++
+		}
+	}
+	return tickets
 }
 
 // availableInPhase returns how many of the available seats are on offer in a sale phase, or 0 if the phase has ended.

@@ -177,10 +177,10 @@ b2@example.org|2026-01-02 00:30:00|1|seat|payment|15.00|33.00|198.00|78.00|198.0
 |2026-01-02 00:30:00|1|standing|payment|2.00|4.40|26.40|26.40|26.40|0.00|
 |2026-01-02 00:30:00|1|standing|invoice|2.00|4.40|26.40|26.40|0.00|0.00|`)
 	s.shows("guests", `name|tickets|seats
-Ärzte|1|Stalls, row A, seat 3
-press|1|Pit
-Zander|2|Stalls, row A, seat 1, 2; 2 × Parking
-|1|Pit`)
+Ärzte|1|Stalls, row A, seat 3 (seat)
+press|1|Pit (standing)
+Zander|2|Stalls, row A, seat 1, 2 (seat); 2 × Parking
+|1|Pit (standing)`)
 	s.shows("sales", `by|name|count|fees|tax|revenue
 tier|seat|3|12.50|27.50|165.00
 tier|standing|2|4.00|8.80|52.80

@@ -54,7 +54,7 @@ type GiveOutTickets struct {
 
 // appendScan encodes Result.Scan.
 func appendScan(b []byte, s *holdfast.Scan) []byte {
-	b = append(append(b, s.ID[:]...), byte(s.Ticket.Number), byte(s.Verdict), byte(s.Type),
+	b = append(append(b, s.ID[:]...), byte(s.Ticket.Number), byte(s.Verdict), byte(s.Tier), byte(s.Type),
 		boolByte(s.Out), boolByte(s.Offline), boolByte(s.Undone), boolByte(s.Conflict), boolByte(s.Known),
 		boolByte(s.Earlier), boolByte(s.GivenUp), boolByte(s.InvoiceOpen))
 	for _, n := range [...]uint32{uint32(s.Ticket.Order), uint32(s.Ticket.Event), s.Ticket.Version, uint32(s.Seat)} {
@@ -71,6 +71,7 @@ func (r *reader) scan() *holdfast.Scan {
 	t := &s.Ticket
 	t.Number = holdfast.TicketNumber(r.u8())
 	s.Verdict = holdfast.Verdict(r.u8())
+	s.Tier = holdfast.TierIndex(r.u8())
 	s.Type = holdfast.PriceTypeIndex(r.u8())
 	s.Out = r.bool()
 	s.Offline = r.bool()

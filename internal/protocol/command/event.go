@@ -211,6 +211,21 @@ func (c *Allocate) Validate() error {
 		validSeats(c.Seats, 1, AllocateSeatsMax))
 }
 
+// PutDeduction enters a deduction for the event's settlement statement, in place of one with the same name. An empty one
+// removes that. The event may be over or cancelled.
+type PutDeduction struct {
+	Header    `cbor:"-"`
+	Deduction holdfast.Deduction `cbor:"1,keyasint,omitzero"`
+}
+
+func (c *PutDeduction) Validate() error {
+	d := &c.Deduction
+	return cmp.Or(validLabel("name", d.Name, 1, holdfast.LabelMax),
+		inRange("amount", d.AmountMinor, 0, eventspec.PriceMinorMax),
+		inRange("percent", d.Bps, 0, eventspec.BpsMax),
+		inRange("per_ticket", d.PerTicketMinor, 0, eventspec.PriceMinorMax))
+}
+
 // PutImage stores the image whose hash is in the event's Details.Image. An organization's events share one copy.
 type PutImage struct {
 	Header `cbor:"-"`

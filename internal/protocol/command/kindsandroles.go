@@ -58,6 +58,7 @@ var table = [256]row{
 	118: define[EmailHolders]("email_holders", owners, audited|keyed),
 	123: define[DeleteEvent]("delete_event", owners, audited),
 	124: define[Allocate]("allocate", owners, long|audited|keyed),
+	126: define[PutDeduction]("put_deduction", owners, audited),
 
 	40: define[OpenQueue]("open_queue", owners, audited|keyed),
 	41: define[JoinBatch]("join_batch", frontends, long|shopping),

@@ -51,7 +51,8 @@ func (v *tab) payWith(card, mail string) {
 
 // chooseCard chooses one of the test cases that are folded away below the card form.
 func chooseCard(id string) chromedp.Action[chromedp.Void] {
-	return chromedp.Evaluate[chromedp.Void](`void document.querySelector('#test-cases [value="` + id + `"]').click()`)
+	return chromedp.Evaluate[chromedp.Void](`void [...document.querySelectorAll('#test-cases [value]')]
+		.find(card => card.value.replace(/_\d+$/, '') === '` + id + `').click()`) // each buyer's card has a number of its own
 }
 
 // buy pays for the reserved seats and returns the order's id.

@@ -273,6 +273,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	sam.wellBehaved()
 
 	o.open(eval[string](sam.tab, `document.querySelector('.orders a').pathname`))
+	o.click(`#actions a[href="#reseat-exchange"]`)
 	o.press(`#reseat-exchange a[href$="/change"]`, "Tickets to exchange")
 	o.eval("choose another date", `void (document.querySelector('#date select').value =
 		document.querySelector('#date option:not([selected])').value)`)
@@ -282,9 +283,11 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.press("#change button", "No longer valid")
 	o.eval("settle any difference", `void document.querySelector('[value=waive]')?.click()`)
 	o.press("#confirm-change button", "Replaced by")
+	o.click(`#actions a[href="#reseat-exchange"]`)
 	o.press(`#reseat-exchange a[href$="/reseat"]`, "New seats")
 	o.look("order-reseat")
 	o.press("#reseat a.plain", "History")
+	o.click(`#actions a[href="#refund"]`)
 	o.click("#refund [name=ticket]")
 	o.press("#refund button", "The buyer gets")
 	o.look("order-refund")

@@ -78,6 +78,7 @@ func TestDashboardAndBuyerChangeAnOrder(t *testing.T) {
 	cashier := &organizerTab{tab: visit(t, s.Addresses[0], screen{name: "1280", width: 1280, height: 900})}
 	cashier.open(strings.TrimPrefix(s.Dashboard, s.Addresses[0]))
 	cashier.open("/dashboard/events/quartet/orders/" + order)
+	cashier.click(`#actions a[href="#reseat-exchange"]`)
 	cashier.press(`#reseat-exchange a[href$="/change"]`, "Tickets to exchange")
 	cashier.click("[name=ticket]")
 	cashier.eval("mark a seat in the stalls", `void [...document.querySelectorAll('.seatmap input:enabled')].at(-1).click()`)

@@ -77,8 +77,10 @@ func TestATourFromItsVenuesToATicket(t *testing.T) {
 	o.press("#continue", "Helsinki, Cable Hall (new)")
 	o.look("tour-2-review")
 	o.press("[name=confirm]", "Saved")
-	nameOn := func(days int) string { return eventName + "-" + strings.Replace(day(days), "T20:00", "-2000", 1) }
-	edinburgh := nameOn(62)
+	nameOn := func(days int, city string) string {
+		return eventName + "-" + strings.Replace(day(days), "T20:00", "-2000-", 1) + city
+	}
+	edinburgh := nameOn(62, "edinburgh")
 
 	o.open("/dashboard/events/" + edinburgh + "/edit/seats")
 	mark := func(action, count string, choose func()) {
@@ -115,7 +117,7 @@ func TestATourFromItsVenuesToATicket(t *testing.T) {
 
 	o.press(`.steps a[href$="/details"]`, "Dates")
 	o.press(`[name=add][value=dates]`, "Dates")
-	o.fill("dates[#1].starts", day(65), "dates[#1].venue.pick", ":like:"+nameOn(64))
+	o.fill("dates[#1].starts", day(65), "dates[#1].venue.pick", ":like:"+nameOn(64, "helsinki"))
 	o.look("tour-5-dates")
 	o.press("#continue", "This date changes")
 	o.press("[name=confirm]", "Saved")

@@ -77,9 +77,17 @@ func showOf(s eventspec.Spec) eventspec.Show {
 	d := &s.Details
 	plan := s.Plan()
 	plan.Name = "Other"
+	prices := []eventspec.TierPrice{{Tier: s.Tiers[0].Name, PriceMinor: s.Tiers[0].PriceMinor}, {Tier: s.Tiers[0].Name, Early: true}}
+	if len(s.Prices.Types) > 1 && !s.Tiers[0].AddOn {
+		prices = append(prices, eventspec.TierPrice{Tier: s.Tiers[0].Name, PriceType: s.Prices.Types[1].Name})
+	}
+	rate := s.PaymentRules.FeeTax
+	onSaleMs := s.Queue.SaleMs
 	return eventspec.Show{Spec: s, Plans: []eventspec.SeatingPlan{plan}, Dates: []eventspec.Date{{
 		Name: "other", Doors: d.Doors, Starts: d.Starts, Ends: d.Ends, Venue: d.Venue, TimeZone: s.TimeZone.Name, Plan: "Other",
-		Prices: []eventspec.TierPrice{{Tier: s.Tiers[0].Name, PriceMinor: s.Tiers[0].PriceMinor}}, Allocations: plan.Allocations,
+		Prices: prices, Allocations: plan.Allocations,
+		Tax:    eventspec.DateTax{Tickets: rate, Fees: rate, AddOns: rate},
+		OnSale: eventspec.LocalTime{UnixMs: onSaleMs}, DoorStaff: []string{"steward@example.org"},
 	}}}
 }
 

@@ -73,9 +73,10 @@ func checkEveryFeature(t *testing.T, s *Site) {
 	e, err := s.Operator.Event(t.Context(), s.Everything.EventRef)
 	s.must(err)
 	// The first three are for shows. Days cannot limit a venue with seats. The others are other ways to write what it has,
-	// or have no effect. TicketCodes would hide its tickets from all other tests, and Personalized would end its transfers.
+	// or have no effect. TicketCodes would hide its tickets from all other tests, Personalized would end its transfers,
+	// and DoorStaff would keep their users out.
 	elsewhere := []string{"Show", "Dates", "Plans", "Days", "DescriptionFile", "Plan", "SkipDefaults", "Notify", "TicketCodes",
-		"Personalized"}
+		"Personalized", "DoorStaff"}
 	for field, value := range reflect.Indirect(reflect.ValueOf(eventfile.Describe(&e.Spec))).Fields() {
 		if field.IsExported() && value.IsZero() && !slices.Contains(elsewhere, field.Name) {
 			t.Errorf("%s does not use %s", e.Name, field.Name)

@@ -178,7 +178,11 @@ func (t *transcript) readTheYear() {
 	for _, event := range []string{t.Everything.Name, show.Event, t.Cancelled.Name, t.Offloaded.Name} {
 		call(t.auditor, organizer.GetStatement, organizer.StatementRequest{EventRef: ref(event)})
 	}
-	call(t.club, organizer.GetStatement, organizer.StatementRequest{EventRef: ref(t.SoldOut.Name)})
+	call(t.club, organizer.SetDeduction, organizer.DeductionRequest{EventRef: ref(t.SoldOut.Name), Name: "Royalties", Percent: "4.2",
+		PerTicket: "0.50"})
+	call(t.club, organizer.ExportStatement, organizer.StatementExport{StatementRequest: organizer.StatementRequest{EventRef: ref(t.SoldOut.Name)},
+		Format: "csv"})
+	call(t.club, organizer.ListAllocations, ref(t.SoldOut.Name))
 	call(t.auditor, organizer.GetLedger, organizer.LedgerRequest{Period: "2027-02"})
 	for _, owner := range []staff{t.owner, t.promoter} {
 		call(owner, organizer.ExportLedger,

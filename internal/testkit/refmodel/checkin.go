@@ -298,6 +298,7 @@ func (e *modelEvent) scanView(id holdfast.ScanID) *holdfast.Scan {
 	}
 	v.Known = true
 	v.Seat = s.ticket.Seat
+	v.Tier = s.ticket.Tier
 	v.Type = s.ticket.Type
 	if s.GivenUp {
 		return &v

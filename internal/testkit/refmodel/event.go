@@ -66,6 +66,8 @@ type modelEvent struct {
 	retainedBans   map[holdfast.Group]bool             // the decisions that have outlasted an erasure
 	lostPerformers []string                            // buyers were told that they do not perform
 	toTell         map[holdfast.NotificationReason]int // how many of the first orders are still to be notified
+	deductions     []holdfast.Deduction
+	mostAllocated  map[string]uint32 // since the event was published, by the allocation's id
 	cancelText     string
 	cancelledMs    int64
 	allocated      map[seatName]string // the seats that Allocate has put into an allocation
@@ -237,6 +239,9 @@ func (m *model) block(e *modelEvent, c *command.Block) holdfast.Outcome {
 
 // setSpec replaces the event's spec. Seats that the new spec adds are numbered after the existing ones.
 func (e *modelEvent) setSpec(spec eventspec.Spec) {
+	if e.spec.Status != eventspec.StatusDraft {
+		e.notePeaks(&spec)
+	}
 	e.spec = spec
 	add := func(section, row, count int) {
 		if row == len(e.rows[section]) {

@@ -234,6 +234,9 @@ func (d *driver) putShow(t *dice, h command.Header, e *modelEvent) command.Comma
 				next.Prices = append(next.Prices, eventspec.TierPrice{Tier: tier.Name, PriceMinor: 7000 + drawPrice(t)})
 			}
 		}
+		if often(t, "own door staff", 1, 6) {
+			next.DoorStaff = []string{"steward@example.org"}
+		}
 		c.Show.Dates = append(c.Show.Dates, next)
 		c.Events = append(c.Events, command.DateEvent{Event: date.id, ExpectedVersion: date.version - behind()})
 	}

@@ -152,6 +152,7 @@ var generators = []generator{
 	{command.KindFor[command.PostponeEvent](), "event", 3, (*driver).postponeEvent},
 	{command.KindFor[command.ChangeVenue](), "event", 1, (*driver).changeVenue},
 	{command.KindFor[command.EmailHolders](), "event", 2, (*driver).emailHolders},
+	{command.KindFor[command.PutDeduction](), "event", 1, (*driver).putDeduction},
 	{command.KindFor[command.CancelEvent](), "event", 1, (*driver).cancelEvent},
 	{command.KindFor[command.DeleteEvent](), "event", 1, (*driver).deleteEvent},
 	{command.KindFor[command.Allocate](), "event", 3, (*driver).allocate},

@@ -98,6 +98,7 @@ var possibleOutcomes = map[string]string{
 	"put_show":       ofEvent + "event_changed event_conflict confirmation_required",
 	"publish_event":  ofEvent + "event_conflict event_invalid",
 	"postpone_event": ofEvent + "event_changed event_conflict event_invalid confirmation_required",
+	"put_deduction":  ofEvent,
 	"email_holders":  ofEvent + "event_conflict confirmation_required",
 	"change_venue":   ofEvent + "event_conflict confirmation_required",
 	"cancel_event":   ofEvent + "event_conflict confirmation_required",

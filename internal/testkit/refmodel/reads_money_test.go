@@ -92,56 +92,134 @@ func (o *modelOrder) netFees() (fees int64) {
 }
 
 // compareStatement starts from the tickets and from what each order is worth now. The refunds are what is left between.
+// compareStatement predicts the money for the box office and the add-ons together, and what each of them has sold.
 func (r *reader) compareStatement(e *modelEvent) {
+	got := ask(r, e.id, query.Statement, query.None{})
 	var s view.Statement
-	lines := map[view.PriceLine]int{}
+	var all view.Proceeds
+	lines := map[bool]map[view.PriceLine]int{false: {}, true: {}} // of tickets and of add-ons
+	paying := int64(0)
 	for _, h := range e.orders {
 		o := h.order
 		for _, t := range filter(o.tickets, func(t *modelTicket) bool { return o.fateOf(t.Number) != 0 }) {
-			line := view.PriceLine{AddOn: t.AddOn, Tier: e.spec.Tiers[t.Tier].Name}
+			line := view.PriceLine{Tier: e.spec.Tiers[t.Tier].Name}
 			if !t.AddOn && len(e.spec.Prices.Types) > 0 {
 				line.PriceType = e.spec.Prices.Types[t.Type].Name
 			}
 			if t.Amounts.Total() > 0 {
 				line.PriceMinor = t.Amounts.PriceMinor
-				s.DiscountsMinor += t.Amounts.DiscountMinor
+				all.DiscountsMinor += t.Amounts.DiscountMinor
 			}
-			lines[line]++
-			s.FeesAddedMinor += t.Amounts.FeesMinor
-			s.TaxAddedMinor += t.Amounts.TaxMinor
-			s.GrossSalesMinor += t.Amounts.Total()
+			lines[t.AddOn][line]++
+			all.FeesAddedMinor += t.Amounts.FeesMinor
+			all.TaxAddedMinor += t.Amounts.TaxMinor
+			all.GrossSalesMinor += t.Amounts.Total()
 			if !t.AddOn {
 				countTicket(&s, t, o.fateOf(t.Number))
 			}
+			if !t.AddOn && t.Amounts.Total() > 0 && o.fateOf(t.Number) == holdfast.LedgerSale {
+				paying++
+			}
 		}
 		if o.fateOf(0) != 0 {
-			s.FeesAddedMinor += o.orderFee.FeesMinor
-			s.TaxAddedMinor += o.orderFee.TaxMinor
-			s.GrossSalesMinor += o.orderFee.Total()
+			all.FeesAddedMinor += o.orderFee.FeesMinor
+			all.TaxAddedMinor += o.orderFee.TaxMinor
+			all.GrossSalesMinor += o.orderFee.Total()
 		}
 		if o.state != holdfast.OrderUnpaid && o.state != holdfast.OrderCancelled {
-			s.GrossMinor += o.worth()
-			s.BookingFeesMinor -= o.netFees()
+			all.GrossMinor += o.worth()
+			all.BookingFeesMinor -= o.netFees()
 		}
-		s.ExchangesMinor -= o.exchanged
-		s.ChargebacksMinor += o.bookedSum(holdfast.LedgerChargeback, holdfast.LedgerChargebackReversed).Total()
-		s.TaxMinor -= o.bookedSum().Tax()
+		all.ExchangesMinor -= o.exchanged
+		all.ChargebacksMinor += o.bookedSum(holdfast.LedgerChargeback, holdfast.LedgerChargebackReversed).Total()
+		all.TaxMinor -= o.bookedSum().Tax()
 		s.OpenInvoicesMinor += o.invoiceDue()
+		guests := filter(o.tickets, isAdmission)
+		s.Valid += count(guests, func(t *modelTicket) bool { return h.statusOf(t) == holdfast.TicketValid })
+		s.Attended += count(guests, (*modelTicket).isUsed)
 	}
+	all.RefundsMinor = all.GrossMinor - all.GrossSalesMinor - all.ExchangesMinor - all.ChargebacksMinor
+	all.NetMinor = all.GrossMinor + all.BookingFeesMinor + all.TaxMinor
+	s.RevenueMinor = all.GrossMinor
+	s.AddOns = withPrices(got.AddOns, lines[true])
+	s.Proceeds = withPrices(less(all, got.AddOns), lines[false])
+	if len(e.spec.AddOns()) == 0 {
+		s.AddOns = view.Proceeds{}
+	}
+	s.Taxes = got.Taxes
+	var byRate view.TaxLine
+	for _, line := range got.Taxes {
+		byRate.GrossMinor += line.GrossMinor
+		byRate.TaxMinor += line.TaxMinor
+	}
+	must(r.dice, "the sum of the statement's tax rates", byRate, view.TaxLine{GrossMinor: all.GrossMinor, TaxMinor: -all.TaxMinor})
+	s.SettleMinor = s.NetMinor
+	for _, d := range e.deductions {
+		minor := d.AmountMinor + (max(s.NetMinor, 0)*int64(d.Bps)+5000)/10_000 + paying*d.PerTicketMinor
+		s.SettleMinor -= minor
+		s.Deductions = append(s.Deductions, view.DeductionLine{Name: d.Name, FixedMinor: d.AmountMinor, Bps: d.Bps,
+			PerTicketMinor: d.PerTicketMinor, AmountMinor: -minor})
+	}
+	if e.spec.Status != eventspec.StatusCancelled {
+		r.countHouse(e, &s)
+	}
+	wantAnswer(r, e.id, query.Statement, query.None{}, s)
+}
+
+func less(a, b view.Proceeds) view.Proceeds {
+	return view.Proceeds{DiscountsMinor: a.DiscountsMinor - b.DiscountsMinor, FeesAddedMinor: a.FeesAddedMinor - b.FeesAddedMinor,
+		TaxAddedMinor: a.TaxAddedMinor - b.TaxAddedMinor, GrossSalesMinor: a.GrossSalesMinor - b.GrossSalesMinor,
+		RefundsMinor: a.RefundsMinor - b.RefundsMinor, ExchangesMinor: a.ExchangesMinor - b.ExchangesMinor,
+		ChargebacksMinor: a.ChargebacksMinor - b.ChargebacksMinor, GrossMinor: a.GrossMinor - b.GrossMinor,
+		BookingFeesMinor: a.BookingFeesMinor - b.BookingFeesMinor, TaxMinor: a.TaxMinor - b.TaxMinor, NetMinor: a.NetMinor - b.NetMinor}
+}
+
+func withPrices(p view.Proceeds, lines map[view.PriceLine]int) view.Proceeds {
+	p.Prices = nil
+	p.FaceValueMinor = 0
 	for line, n := range lines {
 		line.Count = n
 		line.AmountMinor = int64(n) * line.PriceMinor
-		s.FaceValueMinor += line.AmountMinor
-		s.Prices = append(s.Prices, line)
+		p.FaceValueMinor += line.AmountMinor
+		p.Prices = append(p.Prices, line)
 	}
-	slices.SortFunc(s.Prices, func(a, b view.PriceLine) int {
-		return cmp.Or(falseFirst(a.AddOn, b.AddOn), cmp.Compare(b.PriceMinor, a.PriceMinor),
-			cmp.Compare(a.Tier, b.Tier),
-			cmp.Compare(a.PriceType, b.PriceType))
+	slices.SortFunc(p.Prices, func(a, b view.PriceLine) int {
+		return cmp.Or(cmp.Compare(b.PriceMinor, a.PriceMinor), cmp.Compare(a.Tier, b.Tier), cmp.Compare(a.PriceType, b.PriceType))
 	})
-	s.RefundsMinor = s.GrossMinor - s.GrossSalesMinor - s.ExchangesMinor - s.ChargebacksMinor
-	s.NetMinor = s.GrossMinor + s.BookingFeesMinor + s.TaxMinor
-	wantAnswer(r, e.id, query.Statement, query.None{}, s)
+	return p
+}
+
+// countHouse sets the capacity, the blocked seats and the holds of a statement.
+func (r *reader) countHouse(e *modelEvent, s *view.Statement) {
+	s.Capacity = e.spec.Capacity()
+	s.Blocked = s.Capacity
+	holds := make([]view.HoldLine, 1+len(e.spec.Allocations))
+	for _, u := range e.units {
+		if u.state == holdfast.Blocked || e.spec.Tiers[u.tier].AddOn {
+			continue
+		}
+		s.Blocked--
+		if u.specAllocation == holdfast.Public {
+			continue
+		}
+		releaseMs := cmp.Or(e.spec.Allocations[u.specAllocation-1].Release.UnixMs, math.MaxInt64)
+		switch line := &holds[u.specAllocation]; {
+		case u.state == holdfast.Sold && u.hold.order.soldMs < releaseMs:
+			line.Issued++
+		case r.model.wallMs < releaseMs:
+			line.Held++
+		default:
+			line.Released++
+		}
+	}
+	for i, a := range e.spec.Allocations {
+		line := holds[i+1]
+		if i+1 != int(e.spec.Accessible.Allocation) {
+			line.Name = a.Name
+			line.Released += max(int(e.mostAllocated[a.ID])-int(a.Size()), 0)
+			s.Holds = append(s.Holds, line)
+		}
+	}
 }
 
 func countTicket(s *view.Statement, t *modelTicket, fate holdfast.LedgerEntryKind) {
@@ -158,11 +236,6 @@ func countTicket(s *view.Statement, t *modelTicket, fate holdfast.LedgerEntryKin
 	default:
 		s.Refunded++
 	}
-}
-
-func falseFirst(a, b bool) int {
-	rank := map[bool]int{true: 1}
-	return rank[a] - rank[b]
 }
 
 // cashMovement is one line that a cashier would write into a cash book.

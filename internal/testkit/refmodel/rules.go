@@ -66,6 +66,7 @@ var ruleOf = byKind(
 	forLiveEvent((*model).postponeEvent),
 	forLiveEvent((*model).changeVenue),
 	forLiveEvent((*model).emailHolders),
+	forLiveEvent((*model).putDeduction),
 	forLiveEvent((*model).cancelEvent),
 	forEvent((*model).deleteEvent),
 	forLiveEvent((*model).allocate),

@@ -113,7 +113,7 @@ func (m *model) putShow(e *modelEvent, c *command.PutShow) holdfast.Outcome {
 	for i, put := range c.ForEachDate() {
 		date := m.events[put.Event]
 		d := c.Show.Dates[i]
-		overrides := &eventspec.Date{Venue: d.Venue, TimeZone: d.TimeZone, Prices: d.Prices}
+		overrides := &eventspec.Date{Venue: d.Venue, TimeZone: d.TimeZone, Prices: d.Prices, Tax: d.Tax, DoorStaff: d.DoorStaff}
 		change, outcome := m.planUpdate(date, put)
 		same = same && change == nil && outcome == holdfast.OK && eventspec.Equal(date.overrides, overrides)
 		if refusal == holdfast.OK || refusal == holdfast.ConfirmationRequired && outcome != holdfast.OK {

@@ -115,6 +115,9 @@ func Any(t *rapid.T) eventspec.Spec {
 		}
 	}
 	s.Personalized = rapid.Bool().Draw(t, "personalized")
+	if s.Personalized {
+		s.DoorStaff = []string{"steward@example.org"}
+	}
 	s.HideStock = rapid.Bool().Draw(t, "hidden stock")
 	days(t, &s)
 	if rapid.Bool().Draw(t, "ids") {

@@ -2,11 +2,15 @@ package checkouthttp
 
 import (
 	"cmp"
+	"fmt"
+	"hash/crc32"
+	"regexp"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/page"
-	"regexp"
-	"strings"
 )
 
 // This file has what buyers read about cards: why one was declined, and what the sandbox's test cards do.
@@ -88,7 +92,9 @@ var testCardTexts = map[string]string{
 
 var fourDigits = regexp.MustCompile(`\d{4}`)
 
-func testCard(l *locale.Locale, card checkout.TestCard) page.SandboxMethod {
-	return page.SandboxMethod{ID: card.ID, Text: l.Text(cmp.Or(testCardTexts[card.ID], card.Text)),
+// testCard returns a buyer's own copy of a test card. The sandbox gives an id with a number its own fingerprint, so the limit
+// per card counts each test buyer apart, as it would real ones.
+func testCard(l *locale.Locale, card checkout.TestCard, buyer holdfast.BuyerID) page.SandboxMethod {
+	return page.SandboxMethod{ID: fmt.Sprint(card.ID, "_", crc32.ChecksumIEEE(buyer[:])), Text: l.Text(cmp.Or(testCardTexts[card.ID], card.Text)),
 		Number: strings.Join(fourDigits.FindAllString(card.Number, -1), " ")}
 }

@@ -206,7 +206,7 @@ func (s *Service) writeChangePayment(p *server.PageRequest, c change, payments c
 	if err != nil && !errors.Is(err, checkout.ErrAttemptFailed) {
 		return err
 	}
-	pay := payViewFor(p, payments, s.cfg.PublicURL+c.path(), c.Amount, holdfast.CaptureAutomatic)
+	pay := payViewFor(p, payments, c.order.Buyer, s.cfg.PublicURL+c.path(), c.Amount, holdfast.CaptureAutomatic)
 	pay.ClientSecret = form.ClientSecret
 	p.Policy.Pay = pay
 	v := page.CheckoutView{

@@ -270,7 +270,7 @@ func TestAnExchangedTicketEarnsOnTheNightThatItIsUsed(t *testing.T) {
 		t.Errorf("the statement is %+v", show)
 	}
 	s.Owner.Get(s.Frontend, "/dashboard/events/second/reports/statement").Want(200).
-		WantText("Comp", "Net box office<td>€25.21", "€2.94", "€5.35").WantNoText("Tickets given in exchange")
+		WantText("(comp)", "Net box office<td><td><td>€25.21", "€2.94", "€5.35").WantNoText("Given in exchange")
 }
 
 // A new address takes a purchase from the browser that has bought it. A later exchange must not give it back.

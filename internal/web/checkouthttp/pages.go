@@ -139,9 +139,9 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 		v.Bill = present.Bill(p, checkout.AmountDue(p.Event, h))
 	}
 	if payments := s.cfg.Accounts.For(p.Event); v.Total.AmountMinor > 0 && payments != nil {
-		v.Pay = payView(p, payments, s.cfg.PublicURL+checkoutPath(p.Request), v.Total)
+		v.Pay = payView(p, payments, h.Buyer, s.cfg.PublicURL+checkoutPath(p.Request), v.Total)
 		if v.IsLinkOfChange {
-			v.Pay = payViewFor(p, payments, v.Pay.ReturnURL, v.Total, holdfast.CaptureAutomatic)
+			v.Pay = payViewFor(p, payments, h.Buyer, v.Pay.ReturnURL, v.Total, holdfast.CaptureAutomatic)
 		}
 		if v.State == page.CheckoutPaying {
 			// A payment is already in progress at the provider, so GetOrCreate returns it instead of making a new one.
@@ -312,11 +312,11 @@ func (s *Service) beginFormPayment(
 }
 
 // payView returns what a page needs to know about the payment provider.
-func payView(p *server.PageRequest, payments checkout.Payments, returnURL string, amount holdfast.Money) page.Pay {
-	return payViewFor(p, payments, returnURL, amount, payments.ProviderInfo().MethodsFor(p.Event).CaptureMethod(amount))
+func payView(p *server.PageRequest, payments checkout.Payments, buyer holdfast.BuyerID, returnURL string, amount holdfast.Money) page.Pay {
+	return payViewFor(p, payments, buyer, returnURL, amount, payments.ProviderInfo().MethodsFor(p.Event).CaptureMethod(amount))
 }
 
-func payViewFor(p *server.PageRequest, payments checkout.Payments, returnURL string, amount holdfast.Money,
+func payViewFor(p *server.PageRequest, payments checkout.Payments, buyer holdfast.BuyerID, returnURL string, amount holdfast.Money,
 	capture holdfast.CaptureMethod) page.Pay {
 	provider := payments.ProviderInfo()
 	pay := page.Pay{
@@ -330,7 +330,7 @@ func payViewFor(p *server.PageRequest, payments checkout.Payments, returnURL str
 	}
 	pay.Slow = payment.Methods(pay.FormMethods).FirstSlow() != ""
 	for _, card := range provider.TestCards {
-		pay.Methods = append(pay.Methods, testCard(p.Locale, card))
+		pay.Methods = append(pay.Methods, testCard(p.Locale, card, buyer))
 	}
 	return pay
 }

@@ -74,7 +74,7 @@ func (s *Service) payAgainPage(r *server.Request, order holdfast.Order) error {
 		return r.SeeOther(orderPath)
 	}
 	p := r.NewPage()
-	pay := payView(p, payments, s.cfg.PublicURL+orders.PayAgainPath(order.ID, token), h.Amount)
+	pay := payView(p, payments, h.Buyer, s.cfg.PublicURL+orders.PayAgainPath(order.ID, token), h.Amount)
 	pay.ClientSecret = form.ClientSecret
 	p.Policy.Pay = pay
 	v := page.CheckoutView{

@@ -580,20 +580,22 @@ func (h *history) compareStatement(sum holdfast.Balance) {
 		revenue += sales.Total.RevenueMinor
 		tax += sales.Total.TaxMinor
 	}
-	if s.GrossMinor != sum.TotalMinor || revenue != sum.TotalMinor || s.TaxMinor != -tax || s.OpenInvoicesMinor != sum.DueMinor {
+	if s.RevenueMinor != sum.TotalMinor || revenue != sum.TotalMinor || s.TaxMinor+s.AddOns.TaxMinor != -tax || s.OpenInvoicesMinor != sum.DueMinor {
 		h.T.Errorf("the orders are worth %d with %d due; the sales report has %d with %d tax, and the statement %+v",
 			sum.TotalMinor, sum.DueMinor, revenue, tax, s.Statement)
 	}
-	h.compareBooks(s.GrossMinor)
-	var subtotal int64
-	for _, price := range s.Prices {
-		subtotal += price.PriceMinor * int64(price.Count)
-	}
-	for _, line := range report.StatementLines(&s.Statement) {
-		if !line.IsSubtotal {
-			subtotal += line.Minor
-		} else if line.Minor != subtotal {
-			h.T.Errorf("%s is %d, and the lines above it add up to %d", line.Text, line.Minor, subtotal)
+	h.compareBooks(s.RevenueMinor)
+	for _, part := range report.StatementParts(&s) {
+		if part.Title != "Box office" && part.Title != "Add-ons" {
+			continue
+		}
+		var subtotal int64
+		for _, line := range part.Lines {
+			if minor := line.Cells[len(line.Cells)-1].(holdfast.Money).AmountMinor; !line.IsSubtotal {
+				subtotal += minor
+			} else if minor != subtotal {
+				h.T.Errorf("%s is %d, and the lines above it add up to %d", line.Text, minor, subtotal)
+			}
 		}
 	}
 }

@@ -177,6 +177,17 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/SeatsChanged"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/allocations:
+    get:
+      operationId: listAllocations
+      summary: "List the held, issued and released tickets of each date and allocation"
+      description: "It lists what each allocation holds, has issued and has released, on each date of the event's show that is not cancelled. The shard adds up all orders for it. Roles: owner, box-office, support, auditor, viewer. Command: holdfast event allocations."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/AllocationList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/attendance:
     get:
       operationId: getAttendance
@@ -440,6 +451,18 @@ paths:
         - {name: event, in: path, required: true, schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DateList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/deductions:
+    post:
+      operationId: setDeduction
+      summary: "Enter or remove a deduction of the settlement statement"
+      description: "It enters a cost that the statement takes off the net box office, in place of one with the same name. Without an amount, a percentage and an amount per ticket, it removes that. A date can have 32, and may be over. It is safe to repeat. Roles: owner. Command: holdfast report deduct."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/DeductionRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Statement"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/door-list:
@@ -1466,6 +1489,19 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Statement"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/statement/export:
+    get:
+      operationId: exportStatement
+      summary: "Download the settlement statement as a PDF or a spreadsheet"
+      description: "It downloads what GetStatement returns. That of a show has the sum, and then each date. Roles: owner, box-office, support, auditor, viewer. Command: holdfast report statement-file."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: dates, in: query, required: false, description: "all: every date of the show, as with a show's name that no date has", schema: {type: string}}
+        - {name: format, in: query, required: false, description: "pdf, which is the default, xlsx or csv", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/unblock:
     post:
       operationId: unblockSeats
@@ -1603,7 +1639,7 @@ paths:
     post:
       operationId: findOrders
       summary: "Find a caller's orders in all events, by name, address, code or seat"
-      description: "It searches all events of the organization, the newest first, and forgives mistakes of spelling. A code or a whole address is looked up in an index. For any other text, one request reads about 50,000 orders or 200 events. If events are left, the response has a cursor for them, even without items, as it has after a full page. It uses POST to keep buyers' names out of URLs. Roles: owner, box-office, support, auditor. Command: holdfast order search."
+      description: "It searches all events of the organization, the newest first, and forgives mistakes of spelling. A code or a whole address is looked up in an index. For any other text, one request reads about 50,000 orders or 200 events. If events are left, the response has a cursor for them, even without items, as it has after a full page. It uses POST to keep buyers' names out of URLs. Without a text and a state it lists the latest orders first: all of one event, or else 25 of the 40 newest events in memory. Roles: owner, box-office, support, auditor. Command: holdfast order search."
       parameters:
         - {name: cursor, in: query, required: false, schema: {type: string}}
         - {name: limit, in: query, required: false, schema: {type: integer}}
@@ -1998,6 +2034,13 @@ components:
       type: object
       required: [name, capacity, unsold, held, paying, sold, blocked, available]
       description: AllocationCounts counts the seats of an allocation.
+    AllocationList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/DateAllocation'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: AllocationList is ordered by the start of the dates.
     Amounts:
       properties:
         price_minor: {type: integer}
@@ -2020,6 +2063,7 @@ components:
         manual: {$ref: '#/components/schemas/Money'}
         subject: {type: string, description: 'The email for one of the orders, in the shop''s language and without the buyer''s name. Empty if nobody gets one.'}
         text: {type: string}
+        html: {type: string}
       additionalProperties: false
       type: object
       required: [change, orders, emails]
@@ -2474,6 +2518,20 @@ components:
       type: object
       required: [days, totals]
       description: DailySales has a total for each currency and mode.
+    DateAllocation:
+      properties:
+        event: {type: string, description: the date's name}
+        label: {type: string, description: 'its start and venue, in English'}
+        name: {type: string}
+        held: {type: integer, description: 'unsold, and off public sale'}
+        issued: {type: integer, description: 'sold or given away, before any release'}
+        released: {type: integer, description: 'released counts those that were given back since the event was published, or went on sale at the allocation''s release.'}
+        release_at: {type: string, format: date-time, description: in the venue's time zone}
+        can_change: {type: boolean, description: 'neither is the date over, nor has the release come'}
+      additionalProperties: false
+      type: object
+      required: [event, label, name, held, issued, released, can_change]
+      description: DateAllocation is an allocation on one date.
     DateChange:
       properties:
         date: {type: string, description: the name or the id of the other date}
@@ -2538,6 +2596,28 @@ components:
       type: object
       required: [test, currency, orders, tickets, tickets_back, sales_minor, credits_minor, gross_minor]
       description: DayTotal is what was sold and what went back on one day, in one currency.
+    DeductionLine:
+      properties:
+        name: {type: string}
+        fixed_minor: {type: integer}
+        bps: {type: integer, description: 'of the net box office, in basis points'}
+        per_ticket_minor: {type: integer}
+        amount_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [name, amount_minor]
+      description: DeductionLine is a holdfast.Deduction with what it comes to.
+    DeductionRequest:
+      properties:
+        dates: {type: string, description: 'all: on each date of the show that is not cancelled'}
+        name: {type: string, description: what the statement calls it}
+        amount: {type: string, description: 'a fixed amount, such as 1500.00'}
+        percent: {type: string, description: 'a percentage of the net box office, such as 4.2'}
+        per_ticket: {type: string, description: an amount for each paid ticket that was neither refunded nor exchanged}
+      additionalProperties: false
+      type: object
+      required: [name]
+      description: DeductionRequest describes a deduction.
     Defaults:
       properties:
         seller_name: {type: string}
@@ -3051,6 +3131,7 @@ components:
         tier: {type: integer, description: see Entrance}
         days: {items: {type: integer}, type: array, description: 'it enters once on each of these days, from 0; absent: once in all'}
         seat: {type: string}
+        category: {type: string, description: 'the price category, unless the seat''s section has its name'}
         price_type: {type: string}
         door: {type: string, description: where it entered; empty unless it is inside}
         since: {type: integer, description: 'when it entered, in Unix seconds, rounded down to a minute'}
@@ -3116,6 +3197,16 @@ components:
       type: object
       required: [hold, event, buyer, state, seats, amount, remaining_ms, shard, index]
       description: Hold is seats that are reserved for a time.
+    HoldLine:
+      properties:
+        name: {type: string}
+        held: {type: integer, description: 'unsold, and off public sale'}
+        issued: {type: integer, description: 'sold or given away, before any release'}
+        released: {type: integer, description: 'released counts those that were given back since the event was published, or went on sale at the allocation''s release.'}
+      additionalProperties: false
+      type: object
+      required: [name, held, issued, released]
+      description: HoldLine counts the tickets of an allocation.
     HoldRequest:
       properties:
         seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
@@ -3515,7 +3606,8 @@ components:
         status: {type: string}
         currency: {type: string, pattern: '^[a-z]{3}$'}
         orders: {type: integer}
-        available: {type: integer}
+        available: {type: integer, description: without those on hold}
+        on_hold: {type: integer, description: unsold tickets that allocations keep off sale; "held" counts those in baskets}
         blocked: {type: integer}
         at_ms: {type: integer, description: 'time of the figures, in Unix milliseconds on the shard''s wall clock'}
         total: {$ref: '#/components/schemas/Group', description: 'total is the sum of all ledger entries. phases and days each split it into groups, except that days omits held seats. tiers and price_types do so together with other, which has the money that belongs to no ticket: groups named like holdfast.LedgerPartKind, each only if it was booked. Add-ons such as parking are not tickets: their revenue is included in all these fields, but their quantities only in tiers. In price_types, their revenue is in a last element named "add-ons".'}
@@ -3544,7 +3636,7 @@ components:
         alerts: {items: {$ref: '#/components/schemas/Alert'}, type: array}
       additionalProperties: false
       type: object
-      required: [title, revision, index, status, currency, orders, available, blocked, at_ms, total, tiers, open_invoices, open_invoices_minor, timeline, last_hour, sold_last_minute, balance, problems, drop_outs, holds_paying, breakdowns, sections, funnel, drop_out_reasons, alerts]
+      required: [title, revision, index, status, currency, orders, available, on_hold, blocked, at_ms, total, tiers, open_invoices, open_invoices_minor, timeline, last_hour, sold_last_minute, balance, problems, drop_outs, holds_paying, breakdowns, sections, funnel, drop_out_reasons, alerts]
       description: Overview is the summary of a sale that the dashboard and the "event watch" command show.
     Pacing:
       properties:
@@ -3740,7 +3832,6 @@ components:
       description: Postponement has times of the venue, such as 2027-09-18 20:00.
     PriceLine:
       properties:
-        add_on: {type: boolean}
         tier: {type: string}
         price_type: {type: string}
         price_minor: {type: integer}
@@ -3783,6 +3874,25 @@ components:
       type: object
       required: [recent_paid, recent_unpaid, stuck_payments, stuck_refunds, stuck_emails, stuck_webhooks, unpaid_orders, disputes, used_returns]
       description: Problems counts issues that may need the organizer's attention.
+    Proceeds:
+      properties:
+        prices: {items: {$ref: '#/components/schemas/PriceLine'}, type: array, description: 'prices lists what was sold at face value, without orders that were never paid. Complimentary tickets have the price 0.'}
+        face_value_minor: {type: integer, description: subtotal of the prices}
+        discounts_minor: {type: integer, description: 'promotion codes, and waived differences of exchanges'}
+        fees_added_minor: {type: integer, description: booking fees}
+        tax_added_minor: {type: integer, description: tax that the prices and fees did not include}
+        gross_sales_minor: {type: integer, description: 'subtotal: what buyers were charged'}
+        refunds_minor: {type: integer}
+        exchanges_minor: {type: integer, description: tickets given in exchange; those that replace them are sales}
+        chargebacks_minor: {type: integer}
+        gross_minor: {type: integer, description: subtotal}
+        booking_fees_minor: {type: integer, description: 'those left in the gross, without their tax'}
+        tax_minor: {type: integer, description: 'all tax in the gross, on prices and on fees'}
+        net_minor: {type: integer, description: subtotal}
+      additionalProperties: false
+      type: object
+      required: [prices, face_value_minor, discounts_minor, fees_added_minor, tax_added_minor, gross_sales_minor, refunds_minor, exchanges_minor, chargebacks_minor, gross_minor, booking_fees_minor, tax_minor, net_minor]
+      description: Proceeds lead from the face value to the net.
     Profile:
       properties:
         organization: {type: string}
@@ -4289,6 +4399,7 @@ components:
         message: {type: string, description: the verdict in a few words of English}
         ticket: {type: string}
         seat: {type: string}
+        category: {type: string, description: 'the price category, unless the seat''s section has its name'}
         price_type: {type: string}
         door: {type: string}
         author: {type: string, description: 'who has scanned, as in the audit log'}
@@ -4534,6 +4645,9 @@ components:
       properties:
         title: {type: string}
         currency: {type: string, pattern: '^[a-z]{3}$'}
+        seller: {type: string}
+        at: {type: string, format: date-time, description: 'when it was made, in the time zone of the first date'}
+        test: {type: boolean, description: no real payments were taken}
         dates: {items: {$ref: '#/components/schemas/StatementDate'}, type: array, description: by their start}
         prices: {items: {$ref: '#/components/schemas/PriceLine'}, type: array, description: 'prices lists what was sold at face value, without orders that were never paid. Complimentary tickets have the price 0.'}
         face_value_minor: {type: integer, description: subtotal of the prices}
@@ -4544,31 +4658,80 @@ components:
         refunds_minor: {type: integer}
         exchanges_minor: {type: integer, description: tickets given in exchange; those that replace them are sales}
         chargebacks_minor: {type: integer}
-        gross_minor: {type: integer, description: 'subtotal: the revenue'}
+        gross_minor: {type: integer, description: subtotal}
         booking_fees_minor: {type: integer, description: 'those left in the gross, without their tax'}
         tax_minor: {type: integer, description: 'all tax in the gross, on prices and on fees'}
-        net_minor: {type: integer, description: net box office}
+        net_minor: {type: integer, description: subtotal}
+        add_ons: {$ref: '#/components/schemas/Proceeds'}
+        revenue_minor: {type: integer, description: the gross of the box office and of the add-ons}
+        open_invoices_minor: {type: integer, description: open_invoices_minor is the part of the revenue that buyers have yet to pay.}
+        taxes: {items: {$ref: '#/components/schemas/TaxLine'}, type: array, description: 'the revenue by tax rate, the highest first'}
+        deductions: {items: {$ref: '#/components/schemas/DeductionLine'}, type: array}
+        settle_minor: {type: integer, description: the net box office after the deductions}
+        capacity: {type: integer, description: seats and standing tickets; 0 for a cancelled date}
+        blocked: {type: integer}
+        holds: {items: {$ref: '#/components/schemas/HoldLine'}, type: array, description: 'the allocations, without that of accessible seats'}
         paid: {type: integer, description: 'These count tickets, and no add-ons: paid + comps − refunded − exchanged = tickets.'}
         comps: {type: integer, description: tickets that cost nothing}
         refunded: {type: integer}
         exchanged: {type: integer}
         tickets: {type: integer}
-        open_invoices_minor: {type: integer, description: the part of the gross that buyers have yet to pay}
+        valid: {type: integer, description: 'tickets that admit someone: none that is disputed, returned, or for a cancelled date'}
+        attended: {type: integer, description: tickets that were checked in}
       additionalProperties: false
       type: object
-      required: [title, currency, dates, prices, face_value_minor, discounts_minor, fees_added_minor, tax_added_minor, gross_sales_minor, refunds_minor, exchanges_minor, chargebacks_minor, gross_minor, booking_fees_minor, tax_minor, net_minor, paid, comps, refunded, exchanged, tickets, open_invoices_minor]
+      required: [title, currency, at, dates, prices, face_value_minor, discounts_minor, fees_added_minor, tax_added_minor, gross_sales_minor, refunds_minor, exchanges_minor, chargebacks_minor, gross_minor, booking_fees_minor, tax_minor, net_minor, add_ons, revenue_minor, open_invoices_minor, settle_minor, capacity, blocked, paid, comps, refunded, exchanged, tickets, valid, attended]
       description: Statement is a settlement statement, in minor units.
     StatementDate:
       properties:
         event: {type: string, description: its name}
         starts: {type: string, format: date-time}
+        time_zone: {type: string}
+        city: {type: string}
+        venue: {type: string}
+        cancelled: {type: boolean}
+        prices: {items: {$ref: '#/components/schemas/PriceLine'}, type: array, description: 'prices lists what was sold at face value, without orders that were never paid. Complimentary tickets have the price 0.'}
+        face_value_minor: {type: integer, description: subtotal of the prices}
+        discounts_minor: {type: integer, description: 'promotion codes, and waived differences of exchanges'}
+        fees_added_minor: {type: integer, description: booking fees}
+        tax_added_minor: {type: integer, description: tax that the prices and fees did not include}
+        gross_sales_minor: {type: integer, description: 'subtotal: what buyers were charged'}
+        refunds_minor: {type: integer}
+        exchanges_minor: {type: integer, description: tickets given in exchange; those that replace them are sales}
+        chargebacks_minor: {type: integer}
+        gross_minor: {type: integer, description: subtotal}
+        booking_fees_minor: {type: integer, description: 'those left in the gross, without their tax'}
+        tax_minor: {type: integer, description: 'all tax in the gross, on prices and on fees'}
+        net_minor: {type: integer, description: subtotal}
+        add_ons: {$ref: '#/components/schemas/Proceeds'}
+        revenue_minor: {type: integer, description: the gross of the box office and of the add-ons}
+        open_invoices_minor: {type: integer, description: open_invoices_minor is the part of the revenue that buyers have yet to pay.}
+        taxes: {items: {$ref: '#/components/schemas/TaxLine'}, type: array, description: 'the revenue by tax rate, the highest first'}
+        deductions: {items: {$ref: '#/components/schemas/DeductionLine'}, type: array}
+        settle_minor: {type: integer, description: the net box office after the deductions}
+        capacity: {type: integer, description: seats and standing tickets; 0 for a cancelled date}
+        blocked: {type: integer}
+        holds: {items: {$ref: '#/components/schemas/HoldLine'}, type: array, description: 'the allocations, without that of accessible seats'}
+        paid: {type: integer, description: 'These count tickets, and no add-ons: paid + comps − refunded − exchanged = tickets.'}
+        comps: {type: integer, description: tickets that cost nothing}
+        refunded: {type: integer}
+        exchanged: {type: integer}
         tickets: {type: integer}
-        gross_minor: {type: integer}
-        net_minor: {type: integer}
+        valid: {type: integer, description: 'tickets that admit someone: none that is disputed, returned, or for a cancelled date'}
+        attended: {type: integer, description: tickets that were checked in}
       additionalProperties: false
       type: object
-      required: [event, tickets, gross_minor, net_minor]
+      required: [event, prices, face_value_minor, discounts_minor, fees_added_minor, tax_added_minor, gross_sales_minor, refunds_minor, exchanges_minor, chargebacks_minor, gross_minor, booking_fees_minor, tax_minor, net_minor, add_ons, revenue_minor, open_invoices_minor, settle_minor, capacity, blocked, paid, comps, refunded, exchanged, tickets, valid, attended]
       description: StatementDate is one date's share of a statement.
+    TaxLine:
+      properties:
+        tax_bps: {type: integer, description: in basis points}
+        gross_minor: {type: integer}
+        tax_minor: {type: integer, description: included in the gross}
+      additionalProperties: false
+      type: object
+      required: [tax_bps, gross_minor, tax_minor]
+      description: TaxLine is the part of the revenue that has one tax rate.
     TaxTotal:
       properties:
         tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}

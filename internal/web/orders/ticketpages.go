@@ -119,7 +119,7 @@ func (s *Service) addToList(p *server.PageRequest, list *page.TicketList, part p
 
 // describeTicket returns a ticket without its name, its code and its links.
 func describeTicket(p *server.PageRequest, t ticket.Printable) page.Ticket {
-	shown := page.Ticket{Seat: present.Seat(p, t.Ticket.Ticket), Holder: t.Holder, NeedsID: t.NeedsID}
+	shown := page.Ticket{Seat: present.Seat(p, t.Ticket.Ticket), Holder: t.Holder, NeedsID: t.NeedsID, Includes: t.Includes}
 	shown.Price = t.Price
 	if t.DayNames != "" {
 		own := eventinfo.OnDays(&p.View.Event.Spec, t.Days)

@@ -228,6 +228,7 @@ type Seat struct {
 	Index                                holdfast.SeatIndex
 	Section, Row, Number                 string
 	Tier                                 string
+	Category                             string // Tier, unless Section says it already
 	IsWheelchairSpace, HasRestrictedView bool
 	AddOn                                bool           // true for an add-on such as parking; Section then holds its name
 	PriceType                            string         // empty means the event has no price types
@@ -257,9 +258,9 @@ type Hold struct {
 type Bill struct {
 	LineItems []LineItem
 	Total     holdfast.Money
-	// The tax and the fees that the line items contain, and the name of those fees.
+	// The tax and the fees that the line items contain, and their names.
 	TaxIncluded, FeesIncluded holdfast.Money
-	FeeName                   string
+	FeeName, TaxName          string
 }
 
 // LineItem is one line of an order or a quote.

@@ -79,6 +79,15 @@ type ListedEvent struct {
 	EventHead
 	Sale Sale
 	From holdfast.Money // lowest price
+	// Day and Month are the start, for a calendar tile; both are empty without one.
+	Day, Month string
+	// When the next presale and the sale to everyone open, in Unix milliseconds; 0 unless that is still to come.
+	PresaleMs, OnSaleMs int64
+}
+
+// IsSelling reports whether some visitors can buy tickets now.
+func (e ListedEvent) IsSelling() bool {
+	return e.Sale.State == holdfast.SaleOpen && e.Sale.Available > 0 && e.Sale.Ballot == nil
 }
 
 // EventView is an event's page: /e/EVENT.
@@ -522,10 +531,11 @@ type Transaction struct {
 // Ticket is one seat of an order.
 type Ticket struct {
 	Seat
-	Name    string // the order's code and the ticket's number
-	OneOf   string // such as "1 of 3"; may be empty
-	Holder  string // may be empty
-	NeedsID bool   // it is personalized
+	Name     string // the order's code and the ticket's number
+	OneOf    string // such as "1 of 3"; may be empty
+	Includes string // the description of its price category; may be empty
+	Holder   string // may be empty
+	NeedsID  bool   // it is personalized
 	// These replace the event's own if it lists days.
 	When, Doors, ValidOn string
 	Answers              []Question // only Label and Value are set

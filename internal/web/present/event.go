@@ -106,6 +106,30 @@ func SaleOf(v *eventcache.View, now time.Time) page.Sale {
 	return sale
 }
 
+// ComingSales returns when an event's next presale and its next sale to everyone open, in Unix milliseconds. Each is 0 if none is
+// scheduled, and both are while everyone can buy or enter a ballot.
+func ComingSales(e *view.Event, now time.Time) (presaleMs, onSaleMs int64) {
+	spec := &e.Spec
+	if e.Sale == holdfast.SaleClosed {
+		return 0, 0
+	}
+	if e.Sale == holdfast.SaleDraft && spec.Queue.SaleMs > now.UnixMilli() {
+		return 0, spec.Queue.SaleMs
+	}
+	for i, phase := range spec.Phases[spec.PhaseAt(now.UnixMilli()):] {
+		isComing := phase.Opens.UnixMs > now.UnixMilli()
+		switch {
+		case phase.Audience == eventspec.ForEveryone && isComing && !phase.IsBallot():
+			return presaleMs, phase.Opens.UnixMs
+		case phase.Audience == eventspec.ForEveryone:
+			return presaleMs, 0
+		case isComing && i == 0 && !phase.IsBallot():
+			presaleMs = phase.Opens.UnixMs
+		}
+	}
+	return presaleMs, 0
+}
+
 // stock returns what buyers are told about a number of available tickets.
 func stock(v *eventcache.View, available int) page.Stock {
 	shown, isExact := v.Disclose(available)

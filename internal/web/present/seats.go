@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -38,7 +39,7 @@ func DescribeSeat(event *view.Event, t holdfast.Ticket) SeatResponse {
 func Seat(p *server.PageRequest, t holdfast.Ticket) page.Seat {
 	seat := DescribeSeat(p.View.Event, t)
 	return page.Seat{Index: t.Seat, Section: seat.Section, Row: seat.Row, Number: seat.Number, Tier: seat.Tier,
-		AddOn: seat.AddOn, PriceType: seat.PriceType, Price: Money(p, seat.PriceMinor),
+		Category: p.View.Event.Layout.Category(t.Seat, t.Tier), AddOn: seat.AddOn, PriceType: seat.PriceType, Price: Money(p, seat.PriceMinor),
 		IsWheelchairSpace: p.View.Event.Layout.IsWheelchairSpace(t.Seat), HasRestrictedView: p.View.Event.Layout.HasRestrictedView(t.Seat)}
 }
 
@@ -61,7 +62,7 @@ func Hold(p *server.PageRequest, h holdfast.Hold) *page.Hold {
 
 // Bill returns a bill in the page's language.
 func Bill(p *server.PageRequest, b ordersummary.Bill) page.Bill {
-	out := page.Bill{Total: b.Total, TaxIncluded: Money(p, b.TaxIncludedMinor),
+	out := page.Bill{Total: b.Total, TaxName: eventinfo.TaxName(p.View.Event.Spec.TimeZone.Name, p.Locale), TaxIncluded: Money(p, b.TaxIncludedMinor),
 		FeeName: p.Locale.Text(p.Brand.Text(p.Locale, b.FeeName)), FeesIncluded: Money(p, b.FeesIncludedMinor)}
 	translated := ticketTexts(p)
 	for _, item := range b.LineItems {

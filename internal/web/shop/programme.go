@@ -191,6 +191,12 @@ func (s *Service) listedShow(p *server.PageRequest, dates []*holdfast.EventSumma
 		v := event.Summary(s.cfg.Now())
 		date := page.ListedEvent{EventHead: present.EventHeadOf(p, &v.Event.Spec), Sale: present.SaleOf(&v, s.cfg.Now())}
 		date.From, _ = present.PriceRange(v.Event, v.Geometry.OnSale)
+		date.PresaleMs, date.OnSaleMs = present.ComingSales(v.Event, s.cfg.Now())
+		if starts := v.Event.Spec.Details.Starts; starts.IsSet() {
+			local := time.UnixMilli(starts.UnixMs).In(date.Zone)
+			date.Day = strconv.Itoa(local.Day())
+			date.Month = p.Locale.ShortMonth(local)
+		}
 		if len(show.Dates) == 0 {
 			show.EventHead = date.EventHead
 		}

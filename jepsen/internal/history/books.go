@@ -14,7 +14,7 @@ type Books struct {
 
 	// What holdfast reports at the end, for all dates together.
 	Ledger, Sales, CashReport ByMethod
-	Statement                 int64 // the gross box office
+	Statement                 int64 // its revenue
 	Payout                    int64
 }
 

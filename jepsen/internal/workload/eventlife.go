@@ -216,6 +216,7 @@ func (l *life) postpone() {
 	l.send(holdfast.OK, &command.PostponeEvent{Starts: starts, RefundUntilMs: until, Confirm: true})
 	l.send(holdfast.OK, &command.ChangeVenue{Venue: venue, Confirm: true})
 	l.send(holdfast.OK, &command.EmailHolders{Subject: "New hall", Text: "Take the tram.", Confirm: true})
+	l.send(holdfast.OK, &command.PutDeduction{Deduction: holdfast.Deduction{Name: "Tram fares", AmountMinor: 100}})
 	l.spec.Details.Starts = starts
 	l.spec.Details.Venue = venue
 	l.verify()

@@ -221,7 +221,7 @@ func (load *exchangeLoad) readSales(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		b.Statement += statement.GrossMinor
+		b.Statement += statement.RevenueMinor
 	}
 	return nil
 }

@@ -157,7 +157,7 @@ export class Door extends EventTarget {
     const answer = { verdict, ticket: t.ticket, offline: true, unlisted: !t.seat };
     if (verdict !== "unknown" && !(code?.version > (t.version ?? 0))) answer.seat = t.seat;
     if (verdict === "already_in") Object.assign(answer, { other_door: t.door, other_at: new Date(t.since * 1000) });
-    return { ...answer, price_type: t.price_type, invoice_open: t.invoice_open };
+    return { ...answer, category: t.category, price_type: t.price_type, invoice_open: t.invoice_open };
   }
 
   // #verify returns the first reading with a valid signature. If the browser cannot check that, the code must agree with
