@@ -140,7 +140,7 @@ func HTTPError(err error) (status int, body errorBody) {
 		case holdfast.NetworkAtLimit:
 			body.RetryAfterMs = networkRetry.Milliseconds()
 		}
-		return status, body
+		return status, body.withRetryAfter(status)
 	case errors.As(err, &failed):
 		body = errorBody{
 			Code:         failed.Kind.String(),
@@ -160,14 +160,20 @@ func HTTPError(err error) (status int, body errorBody) {
 		case holdfast.Halted, holdfast.Internal:
 			body.Message = internalMessage
 		}
-		if body.RetryAfterMs == 0 && (status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests) {
-			body.RetryAfterMs = RetryAfterDefault.Milliseconds()
-		}
-		return status, body
+		return status, body.withRetryAfter(status)
 	case errors.Is(err, context.DeadlineExceeded):
 		return HTTPError(&holdfast.Error{Kind: holdfast.Unknown})
 	}
 	return http.StatusInternalServerError, errorBody{Code: holdfast.Internal.String(), Message: internalMessage}
+}
+
+// withRetryAfter gives a time to an answer that asks for a retry and has none, such as the repeat of a request that was refused
+// during a cool-down.
+func (body errorBody) withRetryAfter(status int) errorBody {
+	if body.RetryAfterMs == 0 && (status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests) {
+		body.RetryAfterMs = RetryAfterDefault.Milliseconds()
+	}
+	return body
 }
 
 // CeilMs returns d in milliseconds, rounded up.
