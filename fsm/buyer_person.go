@@ -99,6 +99,20 @@ func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
 	return holdfast.OK
 }
 
+// withdrawConsent keeps the time of the first withdrawal.
+func (m *Machine) withdrawConsent(c *command.WithdrawConsent) holdfast.Outcome {
+	_, hold, outcome := m.findOrder(c.Event, c.Order)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	order := m.state.holds.At(hold).Order
+	if m.state.purchaseOf(m.state.orders.At(order)).ConsentWithdrawnMs == 0 {
+		m.editPurchase(order).ConsentWithdrawnMs = m.state.wallMs
+		m.purchaseChanged(order)
+	}
+	return holdfast.OK
+}
+
 // setPerson stores or replaces personal data, and returns its slot.
 func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) personSlot {
 	p := personRecord{Hold: hold, Bytes: uint16(len(blob))}

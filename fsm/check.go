@@ -17,6 +17,7 @@ func (m *Machine) Check() []Violation {
 	c.checkPayments()
 	c.checkTickets()
 	c.checkScans()
+	c.checkExternal()
 	c.checkEvents()
 	c.checkImages()
 	c.checkEntitlements()

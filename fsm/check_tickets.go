@@ -141,11 +141,12 @@ func (c *checker) checkSaleKindOf(o *orderRecord, h *holdRecord, details *orderD
 	wrong := ""
 	switch {
 	case int(o.Cashier) > len(c.state.events[h.Event].Cashiers),
-		o.Cashier != 0 && !o.Kind.ByStaff() && o.Kind != holdfast.SoldByPayment && c.state.changeThatMade(o).Origin == 0:
+		o.Cashier != 0 && !o.Kind.ByStaff() && o.Kind != holdfast.SoldByPayment && o.Kind != holdfast.SoldElsewhere &&
+			c.state.changeThatMade(o).Origin == 0:
 		wrong = "an invalid cashier"
 	case details.Invoiced && o.Kind != holdfast.SoldByInvoice, len(c.state.manualPaymentsOf(o)) > 0 && !o.Kind.ByStaff():
 		wrong = "payments that it cannot have"
-	case o.Kind == holdfast.SoldComplimentary && details.Quote.TotalMinor != 0:
+	case (o.Kind == holdfast.SoldComplimentary || o.Kind == holdfast.SoldElsewhere) && details.Quote.TotalMinor != 0:
 		wrong = "a total above 0"
 	default:
 		return

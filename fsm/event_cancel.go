@@ -62,6 +62,7 @@ func (m *Machine) cancelDate(e *event, text string) {
 	e.finishMessage()
 	e.Notices.CancellationText = text
 	e.Life.CancelledMs = m.state.wallMs
+	e.Deductions = nil // they were the costs of a date that takes place
 	m.startOrderSweep(e, holdfast.NotificationEventCancelled, m.nextOrderSlot())
 	m.announce(e)
 }

@@ -63,6 +63,13 @@ var waysToAPlace = []wayToAPlace{
 		return func() { f.send(&command.StaffHold{Hold: held, Selections: f.byQuantity()}) }
 	}},
 
+	{kind: command.KindFor[command.ImportOrder](), prepare: func(f *festival) func() {
+		ticket := command.ImportedTicket{Import: holdfast.Import{ID: "1", State: holdfast.ImportValid}, Seat: unitsOf(f.wanted)[0], AnyInSection: true}
+		return func() {
+			f.send(&command.ImportOrder{Order: holdfast.NewImportedOrderID(festivalID, time.Unix(7, 0), [16]byte{}), Tickets: []command.ImportedTicket{ticket}})
+		}
+	}},
+
 	{kind: command.KindFor[command.ChangeOrder](), name: "from Friday", prepare: func(f *festival) func() {
 		order := f.buy(ann, friday)
 		return func() {
@@ -166,7 +173,7 @@ const takeNoPlace = `extend release begin_payment sell cancel_payment set_price_
 	join_waitlist leave_waitlist remove_from_waitlist claim_offer enter_ballot leave_ballot remind_winners decide_group
 	attach_payment fail_payment dispute report_bounce report_refunds subscribe retry_effect set_restore_epoch mark_refunded
 	refund reseat_order email_order return_order undo_scan give_out_tickets start_transfer cancel_transfer accept_transfer recall_ticket
-	return_ticket put_person correct_person erase_person add_note remove_note
+	return_ticket put_person correct_person erase_person add_note remove_note withdraw_consent update_import add_to_code_pool
 	migrate_event hash_state offload_event finish_offload reload_event`
 
 func TestEveryCommandTakesAPlaceOrDoesNot(t *testing.T) {

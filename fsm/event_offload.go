@@ -362,6 +362,7 @@ func (m *Machine) PublicPart() (part *Machine, sizeBytes int) {
 		date.changes = nil
 		date.waitlistByMailbox = nil
 		date.purchasesByTrait = traitIndex{}
+		date.external = externalIndex{}
 		if e.queue != nil {
 			date.queue = new(*e.queue)
 			date.queue.listedJoins = dedup.Joins{}

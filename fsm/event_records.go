@@ -34,6 +34,9 @@ type topicRecords struct {
 
 	AllocationPeaks []allocationPeak     `cbor:"16,keyasint,omitempty"`
 	Deductions      []holdfast.Deduction `cbor:"17,keyasint,omitempty"` // in the order in which they were entered
+
+	External externalTable `cbor:"18,keyasint,omitempty"`
+	CodePool []string      `cbor:"19,keyasint,omitempty"` // oldest first
 }
 
 // serials are the latest numbers that an event has given out, starting at 1. They only rise, and they leave and return
@@ -47,7 +50,7 @@ type serials struct {
 // recordsBytesMax limits an encoded topicRecords. A remembered seat has up to four names.
 const recordsBytesMax = keptOffMax*(4*holdfast.LabelBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) +
 	letterheadsMax*letterheadBytesMax + wordsBytesMax + emailedBytesMax + decisionsBytesMax +
-	holdfast.PaymentLinksMax*paymentLinkBytesMax + 1<<20
+	holdfast.PaymentLinksMax*paymentLinkBytesMax + externalBytesMax + 1<<20
 
 func (e *topicRecords) write(f *frame.Writer) {
 	packed := codec.Append(nil, e)
@@ -80,6 +83,7 @@ func (e *topicRecords) withinLimits() bool {
 		len(e.Refusals) <= refusalsMax &&
 		len(e.AllocationPeaks) <= eventspec.AllocationsMax &&
 		len(e.Deductions) <= holdfast.DeductionsMax &&
+		e.External.isSorted() &&
 		len(e.Cashiers) <= cashiersMax &&
 		len(e.PaymentLinks) <= holdfast.PaymentLinksMax &&
 		len(e.Receipts.Letterheads) <= letterheadsMax &&

@@ -32,6 +32,7 @@ var handlers = byKind(
 
 	newHandler((*Machine).staffHold, (*Machine).fillStaffHoldResult),
 	newHandler((*Machine).recordPayment, nil),
+	newHandler((*Machine).withdrawConsent, nil),
 	newHandler((*Machine).correctPayment, nil),
 	newHandler((*Machine).cancelInvoice, nil),
 	newHandler((*Machine).sendPaymentLink, nil),
@@ -47,6 +48,9 @@ var handlers = byKind(
 	newChangeHandler((*Machine).emailHoldersOfEvent),
 	newChangeHandler((*Machine).allocate),
 	newChangeHandler((*Machine).putDeduction),
+	newChangeHandler((*Machine).importOrder),
+	newChangeHandler((*Machine).updateImport),
+	newChangeHandler((*Machine).addToCodePool),
 	newHandler((*Machine).deleteEvent, (*Machine).fillDeleteEventResult),
 	withEventInResult(newHandler((*Machine).setSale, nil)),
 	newHandler((*Machine).putImage, nil),

@@ -102,6 +102,7 @@ type eventDerived struct {
 	scanByID          container.Index[scanSlot]
 	purchasesByTrait  traitIndex
 	networks          networkCounts
+	external          externalIndex
 	problems          openProblems
 	emailed           map[holdfast.EmailHash]bool // the addresses in Notices.Emailed
 }
@@ -162,6 +163,7 @@ func (m *Machine) rebuildDerived(scope rebuildScope) {
 	for _, e := range s.events {
 		e.changes = s.sortedChanges(e)
 		e.indexEmailed()
+		e.indexExternal()
 		if e.queue != nil {
 			e.queue.listedJoins.Rebuild()
 			e.queue.networks.rebuild()
@@ -221,7 +223,7 @@ func (m *Machine) addDerived(firstEvent int, added *recordSlots) {
 func (m *Machine) rebuildEvents(first int) {
 	s := &m.state
 	for i, e := range s.events[first:] {
-		e.eventDerived = eventDerived{index: eventIndex(first + i), changes: e.changes, emailed: e.emailed}
+		e.eventDerived = eventDerived{index: eventIndex(first + i), changes: e.changes, emailed: e.emailed, external: e.external}
 		e.phaseIndex = e.spec.PhaseAt(s.wallMs)
 		e.setRules()
 		if soldAs := e.spec.AllocationsAt(s.wallMs); slices.Equal(soldAs, e.units.SoldAs()) {

@@ -36,6 +36,9 @@ func DefaultLimits() *holdfast.ShardLimits {
 		CashiersMax:         cashiersMax,
 		PaymentLinksMax:     holdfast.PaymentLinksMax,
 		LetterheadsMax:      letterheadsMax,
+		CodePoolMax:         holdfast.CodePoolMax,
+		ExternalCodesMax:    holdfast.ExternalCodesMax,
+		ImportedTicketsMax:  holdfast.ImportedTicketsMax,
 
 		MigrationRecordsMax: migrationRecordsMax,
 		OffloadRecordsMax:   offloadRecordsMax,

@@ -96,7 +96,8 @@ func (s *state) checkExchange(o *orderRecord, tickets ticketSet) holdfast.Outcom
 			return holdfast.TicketUsed
 		}
 	}
-	if tickets&s.transferred(&details) != 0 || !s.hasRoomForChange(o) {
+	// The price of an imported ticket is with its seller, so it cannot pay for another.
+	if tickets&s.transferred(&details) != 0 || tickets != 0 && o.Kind == holdfast.SoldElsewhere || !s.hasRoomForChange(o) {
 		return holdfast.ChangeNotAllowed
 	}
 	return holdfast.OK

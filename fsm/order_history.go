@@ -107,6 +107,9 @@ const givenOutAgainMs = 60 * 60 * 1000
 // giveOutTickets records who gets the codes of the valid tickets that the order's buyer holds.
 func (m *Machine) giveOutTickets(c *command.GiveOutTickets) holdfast.Outcome {
 	e, hold, outcome := m.findOrder(c.Event, c.Order)
+	if e != nil && c.ToTurnstiles {
+		return holdfast.OK
+	}
 	if outcome != holdfast.OK {
 		return outcome
 	}

@@ -138,6 +138,7 @@ func (m *Machine) record(order orderSlot, c change) {
 		return
 	}
 	m.orderChanged(order)
+	m.state.takePoolCodes(m.state.orders.At(order), false)
 	for _, seat := range c.seats {
 		m.addHistory(order, historyRecord{Kind: c.history, Tickets: 1 << seat.index, From: seat.from, To: seat.to})
 	}

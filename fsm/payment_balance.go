@@ -14,7 +14,7 @@ func (d *orderDetails) worth() int64 { return d.RemainingMinor + d.Kept.minor() 
 
 // refundsOnline reports whether a refund of the order would need no staff, and no invoice is open.
 func (s *state) refundsOnline(o *orderRecord) bool {
-	return s.invoiceDue(o, new(s.detailsOf(o))) == 0 && areOnline(s.fundsOf(o))
+	return o.Kind != holdfast.SoldElsewhere && s.invoiceDue(o, new(s.detailsOf(o))) == 0 && areOnline(s.fundsOf(o))
 }
 
 // refundsWait reports whether a dispute keeps some of the order's money from being refunded.

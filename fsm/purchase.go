@@ -34,6 +34,8 @@ type purchaseRecord struct {
 
 	Notes container.Chain[noteRecord]
 
+	ConsentWithdrawnMs int64 // see holdfast.Order.ConsentWithdrawnAt
+
 	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links depend on it, and
 	// the buyer's tickets get new versions, so the links and codes that were emailed to the old address stop working.
 	TicketVersion uint16

@@ -97,6 +97,7 @@ var machineAnswers = query.Table(
 	query.Answer(query.Attention, answerAttention),
 	query.Answer(query.OrderHistory, answerOrderHistory),
 	query.Answer(query.OrderPosition, answerOrderPosition),
+	query.Answer(query.ExternalCode, answerExternalCode),
 	query.Answer(query.OrderChanges, answerOrderChanges),
 	query.Answer(query.EventsWithOrders, answerEventsWithOrders),
 	query.Answer(query.EventsOfAddress, answerEventsOfAddress),
@@ -240,6 +241,12 @@ var viewAnswers = query.Table(
 		func(sv *StateView, c *query.Call, _ query.None, send func([]holdfast.DoorTicket) error) error {
 			return query.InPages(sv.DoorList(c.Event), doorTicketsPerPage, nil, send)
 		}),
+
+	query.Pages(query.ExternalTickets,
+		func(sv *StateView, c *query.Call, _ query.None, send func([]holdfast.ExternalTicket) error) error {
+			return query.InPages(sv.ExternalTickets(c.Event), doorTicketsPerPage, nil, send)
+		}),
+	query.Answer(query.CodePool, answerCodePool),
 
 	query.Answer(query.Scans, func(sv *StateView, c *query.Call, q query.ScansRequest) (query.ScanPage, error) {
 		return sv.Scans(c.Event, q, c.Pause), nil

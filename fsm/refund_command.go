@@ -188,6 +188,9 @@ func (m *Machine) PreviewRefund(c *command.Refund) holdfast.RefundPreview {
 			Transferred: (plan.tickets & s.transferred(new(s.detailsOf(o)))).numbers(),
 		})
 		preview.KeptMinor += plan.kept
+		for _, number := range plan.tickets.numbers() {
+			preview.ImportedMinor += s.externalOf(o, int(number)-1).Import.PriceMinor
+		}
 		refunds = append(refunds, plan.refunds...)
 	}
 	preview.Payouts = s.payoutViews(refunds)

@@ -302,7 +302,7 @@ func (s *state) validate() error {
 				slot, b.Event, b.NewestHold)
 		}
 	}
-	if err := cmp.Or(s.validateQueues(), s.validateBallots(), s.validateCold()); err != nil {
+	if err := cmp.Or(s.validateQueues(), s.validateBallots(), s.validateCold(), s.validateExternal()); err != nil {
 		return err
 	}
 	units := func(event eventIndex) int {

@@ -54,13 +54,29 @@ func (s *state) assignOrder(order orderSlot, to purchaseSlot, f *frame.Reader) {
 	s.orders.Edit(order).Purchase = to
 }
 
+// The flags of a stored purchase.
+const (
+	purchaseEmailFailed   = 1 << iota
+	purchaseHasWithdrawal // its time follows
+)
+
 func (s *state) writePurchase(p *purchaseRecord, f *frame.Writer) {
 	f.Bytes(p.EmailHash[:])
 	writeTraits(f, p.Traits[:])
 	f.U32(uint32(p.FeeOrder))
 	f.U16(p.TicketVersion)
 	f.U16(p.EmailRound)
-	f.Bool(p.EmailFailed)
+	var flags uint8
+	if p.EmailFailed {
+		flags |= purchaseEmailFailed
+	}
+	if p.ConsentWithdrawnMs != 0 {
+		flags |= purchaseHasWithdrawal
+	}
+	f.U8(flags)
+	if p.ConsentWithdrawnMs != 0 {
+		f.U64(uint64(p.ConsentWithdrawnMs))
+	}
 	f.U8(p.ChangeHolds)
 	f.Bool(p.Pending != 0)
 	if p.Pending != 0 {
@@ -85,7 +101,14 @@ func (s *state) readPurchase(first orderSlot, f *frame.Reader) purchaseRecord {
 	p.FeeOrder = orderSlot(f.U32())
 	p.TicketVersion = f.U16()
 	p.EmailRound = f.U16()
-	p.EmailFailed = f.Bool()
+	flags := f.U8()
+	p.EmailFailed = flags&purchaseEmailFailed != 0
+	if flags&purchaseHasWithdrawal != 0 {
+		p.ConsentWithdrawnMs = int64(f.U64())
+	}
+	if flags > purchaseEmailFailed|purchaseHasWithdrawal || flags&purchaseHasWithdrawal != 0 && p.ConsentWithdrawnMs == 0 {
+		f.Fail("a purchase with the flags %b", flags)
+	}
 	p.ChangeHolds = f.U8()
 	if f.Bool() {
 		var pending pendingChange

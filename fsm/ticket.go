@@ -238,7 +238,8 @@ func (s *state) ticketStatus(o *orderRecord, details *orderDetails, index int) h
 		return holdfast.TicketReturned
 	case s.isDisputed(o):
 		return holdfast.TicketDisputed
-	case o.State != holdfast.OrderPaid && o.State != holdfast.OrderCapturing:
+	case o.State != holdfast.OrderPaid && o.State != holdfast.OrderCapturing,
+		o.Kind == holdfast.SoldElsewhere && s.externalOf(o, index).Import.State == holdfast.ImportSuspended:
 		return holdfast.TicketUnpaid
 	}
 	return holdfast.TicketValid
@@ -286,6 +287,11 @@ func (s *state) ticketView(o *orderRecord, details *orderDetails, index int, t *
 	v.Ended = details.endedTickets().has(index)
 	s.events[s.holds.At(o.Hold).Event].addScansToView(t, &v, s.wallMs)
 	s.addHolderToView(details, index, &v)
+	if len(s.eventOf(o).External) > 0 {
+		r := s.externalOf(o, index)
+		v.Import = r.Import
+		v.ExternalCode = r.codeOf(t.Version)
+	}
 	return v
 }
 
@@ -299,6 +305,9 @@ func (s *state) billView(h *holdRecord, q eventspec.Quote) (tickets []holdfast.T
 		tickets = slices.DeleteFunc(s.ticketViews(o, &details), func(t holdfast.Ticket) bool {
 			return !value.open.has(int(t.Number) - 1)
 		})
+		for i := range tickets {
+			tickets[i].ExternalCode = "" // a bill does not admit anyone
+		}
 		if value.orderFee {
 			fee = value.quote.AmountsOf(value.quote.OrderFee())
 		}

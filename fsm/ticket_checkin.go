@@ -143,7 +143,7 @@ func (s *state) doorTicket(o *orderRecord, details *orderDetails, index int, t *
 	v := s.ticketView(o, details, index, t)
 	e := s.events[h.Event]
 	ref := holdfast.TicketRef{Order: o.Code, Number: v.Number, Event: e.id, Check: h.ID.Order().Check(), Version: v.Version}
-	return v.AtDoor(ref, e.units.Tier(t.Seat), s.invoiceDue(o, details) > 0)
+	return v.AtDoor(ref, e.units.Tier(t.Seat), s.invoiceDue(o, details) > 0 || v.Import.State == holdfast.ImportDue)
 }
 
 // findScannedTicket returns the slots of the order and of the ticket with this order code and number, or zeros.
@@ -320,7 +320,8 @@ func (m *Machine) addScanToResult(event holdfast.EventID, id holdfast.ScanID, ou
 		if v.Known {
 			order, _ := m.findScannedTicket(e, v.Ticket)
 			o := m.state.orders.At(order)
-			v.InvoiceOpen = m.state.invoiceDue(o, new(m.state.detailsOf(o))) > 0
+			v.InvoiceOpen = m.state.invoiceDue(o, new(m.state.detailsOf(o))) > 0 ||
+				o.Kind == holdfast.SoldElsewhere && m.state.externalOf(o, int(v.Ticket.Number)-1).Import.State == holdfast.ImportDue
 		}
 		m.output.result.Scan = &v
 	}

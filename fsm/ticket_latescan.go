@@ -42,7 +42,9 @@ func (s *state) ticketAsOf(o *orderRecord, index int, atMs int64) (version uint3
 		if x.isAboutEmail() {
 			emails++
 		}
-		if x.AtMs > atMs {
+		// A ticket that was imported as suspended has been so before the import.
+		isOfSeller := x.Kind == holdfast.HistorySuspended || x.Kind == holdfast.HistoryResumed
+		if x.AtMs > atMs && !(isOfSeller && x.AtMs == o.SoldAtMs) {
 			continue
 		}
 		is := func(k changeKind) bool {
@@ -63,9 +65,11 @@ func (s *state) ticketAsOf(o *orderRecord, index int, atMs int64) (version uint3
 		case !x.Tickets.has(index):
 		case is(changeRefundGranted), is(changeExchanged):
 			ended = true
+		case isOfSeller:
+			unpaid = x.Kind == holdfast.HistorySuspended
 		case is(changeReturned), is(changeReturnWithdrawn):
 			returned = is(changeReturned)
-		case is(changeReseated), is(changeTransferred), is(changeRecalled), is(changeAddress):
+		case is(changeReseated), is(changeTransferred), is(changeRecalled), is(changeAddress), x.Kind == holdfast.HistoryCodeChanged:
 			version++
 		}
 	}

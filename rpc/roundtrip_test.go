@@ -106,6 +106,10 @@ var notTraced = []exempt{
 	field(func(v *holdfast.Ticket) any { return &v.Ended }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.Continues }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.Original }, notInBill),
+	field(func(v *holdfast.Ticket) any { return &v.ExternalCode }, notInBill),
+	field(func(v *holdfast.Import) any { return &v.ID }, notInBill),
+	field(func(v *holdfast.Import) any { return &v.PriceMinor }, notInBill),
+	field(func(v *holdfast.Import) any { return &v.State }, notInBill),
 }
 
 const notInBill = "a result has only the tickets of a bill; reads carry this field"

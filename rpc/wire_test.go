@@ -210,7 +210,7 @@ func possible(r *command.Result) {
 	if isRepeatedByTheClient(r.Outcome) {
 		r.Outcome = holdfast.EventUnknown
 	}
-	for i := range r.Tickets { // those of a bill are open, and have been at no door and with no friend
+	for i := range r.Tickets { // those of a bill are not sold yet, and have been at no door and with no friend
 		b := &r.Tickets[i]
 		b.Door = ""
 		b.ScannedAt = time.Time{}
@@ -223,6 +223,8 @@ func possible(r *command.Result) {
 		b.Original = 0
 		b.Days = 0
 		b.DaysEntered = 0
+		b.Import = holdfast.Import{}
+		b.ExternalCode = ""
 	}
 	if r.Scan != nil {
 		r.Scan.At = r.Scan.At.UTC()

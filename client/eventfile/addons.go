@@ -35,8 +35,9 @@ type Question struct {
 	ID string `yaml:"id,omitempty" example:"guest"`
 	// What buyers read.
 	Label string `yaml:"label,omitempty" jsonschema:"required" example:"Name of the guest"`
-	// `text` is one line, `choice` is one of `choices`, and `consent` is a box to tick. Default: text.
-	Type string `yaml:"type,omitempty" enum:"text choice consent" example:"choice"`
+	// `text` is one line, `choice` is one of `choices`, and `consent` is a box to tick. `marketing` is such a box for your mailing
+	// list, whose wording and time are kept. Default: text.
+	Type string `yaml:"type,omitempty" enum:"text choice consent marketing" example:"choice"`
 	// Whether it is asked once for the `order`, or for each `ticket`. Tickets show their answers. Default: order.
 	Per string `yaml:"per,omitempty" enum:"order ticket" example:"ticket"`
 	// Buyers cannot pay without an answer, or without their consent.

@@ -180,6 +180,18 @@ type DoorList struct {
 	Entrances []Entrance   `json:"entrances,omitempty"`
 	Keys      [][]byte     `json:"keys"`    // Ed25519 public keys, for ticket.NewVerifier
 	Tickets   []DoorTicket `json:"tickets"` // also those that are not valid
+
+	// ExternalCodes has the codes of imported tickets and from the pool, also revoked ones.
+	ExternalCodes []ExternalCode `json:"external_codes,omitempty"`
+	// NumericLengths has the lengths of those that are all digits. A camera can take a part of such a barcode for a whole one.
+	NumericLengths []int `json:"numeric_lengths,omitempty"`
+}
+
+// ExternalCode stands for a signed code of a ticket with this version.
+type ExternalCode struct {
+	Hash    []byte `json:"hash"` // the first 12 bytes of the SHA-256 of its text
+	Ticket  string `json:"ticket"`
+	Version uint32 `json:"version,omitempty"`
 }
 
 // Entrance is a door that the event names.

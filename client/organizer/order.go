@@ -165,6 +165,15 @@ type OrderTicket struct {
 	HolderEmail string  `json:"holder_email,omitempty"`
 	TaxBps      uint16  `json:"tax_bps"` // the tax rate of its price; fees may have another
 	Amounts     Amounts `json:"amounts"`
+
+	Import *TicketImport `json:"import,omitempty"` // absent unless it was sold elsewhere
+}
+
+// TicketImport is the origin of an imported ticket.
+type TicketImport struct {
+	ID         string `json:"id"`          // the name of its seller, a colon, and its id there
+	PriceMinor int64  `json:"price_minor"` // which no other amount includes
+	State      string `json:"state"`       // valid, due, suspended or cancelled
 }
 
 // LedgerEntry is a ledger entry. AmountMinor is the sum that it is about, and the other amounts say how it changes the

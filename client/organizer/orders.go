@@ -175,6 +175,8 @@ type RefundPreview struct {
 	Transferred []string     `json:"transferred,omitempty"`
 	Parts       []RefundPart `json:"parts"`             // they add up to the amount
 	Payouts     []Payout     `json:"payouts,omitempty"` // how the money goes back; the rest of the amount lowers an open invoice
+	// ImportedMinor is what imported tickets of the refund have cost elsewhere. holdfast pays nothing for them.
+	ImportedMinor int64 `json:"imported_minor,omitempty"`
 }
 
 // RefundPart is a part of a refund's amount.
@@ -255,6 +257,8 @@ type PersonalRecord struct {
 	Billing       *Billing `json:"billing,omitempty"`
 	Answers       []Answer `json:"answers,omitempty"`
 	Notes         []Note   `json:"notes,omitempty"`
+	Campaign      string   `json:"campaign,omitempty"` // the UTM parameters of the link by which they came
+	Consent       *Consent `json:"consent,omitempty"`  // to marketing
 }
 
 // EraseBuyer erases the name, address and answers of an order's buyer, and staff's notes, for good: in this purchase, and

@@ -17,5 +17,5 @@ type ReportRequest struct {
 
 // ReportReaders has the roles that may download each report. Do not modify it.
 var ReportReaders = map[string]Roles{
-	"sales": FigureReaders, "tickets": OrderReaders, "orders": OrderReaders, "guests": GuestReaders,
+	"sales": FigureReaders, "tickets": OrderReaders, "orders": OrderReaders, "guests": GuestReaders, "campaigns": FigureReaders,
 }

@@ -353,7 +353,7 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "", "order change hall --seat Floor --to Gallery -o csv "+order, "ann@example.org,paid,2,Floor; Gallery")
 	awaitEmail(t, s.emails, "ann@example.org", "Your new seats")
 	run("sam", "", "order refund hall --seat Floor --keep-seats "+order, "Floor, 0.00 EUR, refunded")
-	run("operator", "", "event watch hall --once", "1 of 3 tickets sold, 0 held, 2 available") // one is blocked
+	run("operator", "", "event watch hall --once", "1 of 3 tickets sold, 0 in baskets, 0 on hold, 2 available") // one is blocked
 	run("sam", "", "order resend hall -o json "+order, `"name": "Ann Müller"`)
 	run("sam", "", "order list hall -o xlsx", "^PK")
 	run("sam", "", "order list hall", `^ORDER.*\n`+order+`.*Ann Müller\n$`)

@@ -190,7 +190,7 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s.prints("eve", "event show hall", exitNotFound, "")
 	s.prints("anna", "hold create hall --general 2 --section floor", exitOK, `seat +floor`)
 	s.prints("anna", "hold release hall hold_00000000000000000000000000000001 --buyer ada", exitNotFound, "")
-	s.prints("vic", "event watch hall --once", exitOK, "2 held, 7 available")
+	s.prints("vic", "event watch hall --once", exitOK, "2 in baskets, 0 on hold, 7 available")
 	s.prints("anna", "organization list", exitOK, `acme +events +1 `)
 	s.prints("anna", "code create hall --count 3 --file "+s.file("codes.txt"), exitOK, "")
 	s.prints("anna", "code list hall", exitOK, ` 1 +3 +0 `)

@@ -5,11 +5,15 @@ package main
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"errors"
 	"flag"
+	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +23,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 	"github.com/holdfast-db/holdfast/internal/store/person"
@@ -29,7 +34,7 @@ import (
 
 var (
 	reportOrders = flag.Int("report-orders", 1_000_000, "orders in BenchmarkClaimsDuringReports, each with a name")
-	reportBuyers = flag.Int("report-buyers", 8, "buyers who hold and release seats in BenchmarkClaimsDuringReports")
+	reportBuyers = flag.Int("report-buyers", 8, "buyers who hold and release seats beside a report or an import")
 )
 
 // BenchmarkClaimsDuringReports measures how much generating a report slows down hold requests on a three-node cluster.
@@ -39,33 +44,68 @@ func BenchmarkClaimsDuringReports(b *testing.B) {
 	cluster, c := startCluster(b, localcluster.Config{Nodes: 3}, client.WithTimeout(time.Minute))
 	f := newFestival(b, c, keys, *reportOrders+*reportBuyers)
 	f.sellMany(b, cluster, keys)
-	idle := func() error {
-		time.Sleep(5 * time.Second)
-		return nil
-	}
 	f.holdTimes(b, idle) // warm up the nodes, which sellMany has just restarted
 	for _, args := range []string{"sales fest", "tickets fest -o csv", "tickets fest -o xlsx"} {
 		b.Run(args, func(b *testing.B) {
-			cmd := exec.Command(e2e.Binary(b), strings.Fields("report "+args+" --endpoints "+cluster.Endpoints()[0])...)
-			cmd.Env = append(os.Environ(), cli.MasterKeysEnv+"="+keys)
 			var addresses addressCounter
-			cmd.Stdout = &addresses
-			cmd.Stderr = os.Stderr
-			without := f.holdTimes(b, idle)
-			b.ResetTimer()
-			during := f.holdTimes(b, cmd.Run)
-			b.StopTimer()
-			without = append(without, f.holdTimes(b, idle)...)
+			f.measureHoldsDuring(b, cluster, keys, "report "+args, &addresses)
 			if strings.HasSuffix(args, "csv") && int(addresses) != *reportOrders {
 				b.Errorf("the report has %d addresses", addresses)
 			}
-			b.ReportMetric(float64(len(during))/b.Elapsed().Seconds(), "holds/s")
-			for name, times := range map[string][]float64{"during": during, "without": without} {
-				slices.Sort(times)
-				b.ReportMetric(times[len(times)/2], "p50-ms-"+name)
-				b.ReportMetric(times[len(times)*99/100], "p99-ms-"+name)
-			}
 		})
+	}
+}
+
+// BenchmarkClaimsDuringAnImport imports 50,000 numbered seats, in orders of two with a name and an address each, into an event
+// that is on sale on a three-node cluster. The time per operation is that of the whole import.
+func BenchmarkClaimsDuringAnImport(b *testing.B) {
+	const rows, seatsPerRow = 500, 100
+	stand := eventspec.Section{Name: "Stand", Tier: eventspec.TierOf(0)}
+	file := bytes.NewBufferString("id,order,code,email,name,section,row,seat,price\n")
+	for row := range rows {
+		stand.Rows = append(stand.Rows, eventspec.Row{Label: fmt.Sprint(row + 1), Seats: seatsPerRow})
+		for seat := range seatsPerRow {
+			n := row*seatsPerRow + seat
+			fmt.Fprintf(file, "t%d,o%d,%s,fan%[2]d@example.org,Fan %[2]d,Stand,%[4]d,%d,49.50\n", n, n/2, rand.Text(), row+1, seat+1)
+		}
+	}
+	path := filepath.Join(b.TempDir(), "sold.csv")
+	must(b, os.WriteFile(path, file.Bytes(), 0o600))
+
+	keys := secretFile(b, 0o600)
+	cluster, c := startCluster(b, localcluster.Config{Nodes: 3}, client.WithTimeout(time.Minute))
+	f := newFestival(b, c, keys, *reportBuyers, stand)
+	f.measureHoldsDuring(b, cluster, keys, "order import fest --file "+path, io.Discard)
+
+	seats, err := c.Seats(b.Context(), f.event)
+	must(b, err)
+	sold := slices.DeleteFunc(seats.States, func(s holdfast.SeatState) bool { return s != holdfast.Sold })
+	if len(sold) != rows*seatsPerRow {
+		b.Errorf("%d seats are sold", len(sold))
+	}
+}
+
+func idle() error {
+	time.Sleep(5 * time.Second)
+	return nil
+}
+
+// measureHoldsDuring times one run of the CLI, and reports the latency of holds during it and around it.
+func (f *festival) measureHoldsDuring(b *testing.B, cluster *localcluster.Cluster, keys, args string, output io.Writer) {
+	cmd := exec.Command(e2e.Binary(b), strings.Fields(args+" --endpoints "+cluster.Endpoints()[0])...)
+	cmd.Env = append(os.Environ(), cli.MasterKeysEnv+"="+keys)
+	cmd.Stdout = output
+	cmd.Stderr = os.Stderr
+	without := f.holdTimes(b, idle)
+	b.ResetTimer()
+	during := f.holdTimes(b, cmd.Run)
+	b.StopTimer()
+	without = append(without, f.holdTimes(b, idle)...)
+	b.ReportMetric(float64(len(during))/b.Elapsed().Seconds(), "holds/s")
+	for name, times := range map[string][]float64{"during": during, "without": without} {
+		slices.Sort(times)
+		b.ReportMetric(times[len(times)/2], "p50-ms-"+name)
+		b.ReportMetric(times[len(times)*99/100], "p99-ms-"+name)
 	}
 }
 

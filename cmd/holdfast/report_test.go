@@ -35,11 +35,12 @@ type festival struct {
 	buyers atomic.Uint32
 }
 
-func newFestival(tb testing.TB, c *client.Client, keys string, capacity int) *festival {
+func newFestival(tb testing.TB, c *client.Client, keys string, capacity int, seated ...eventspec.Section) *festival {
+	field := eventspec.Section{Name: "Field", Tier: eventspec.TierOf(0), Capacity: uint32(capacity)}
 	masters, keysErr := person.ReadMasterKeys(keys)
 	e, err := eventplan.Put(tb.Context(), c, eventspec.Spec{Name: "fest", Organization: "acme", Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "day", PriceMinor: 49_50}},
-		Sections: []eventspec.Section{{Name: "Field", Tier: eventspec.TierOf(0), Capacity: uint32(capacity)}}})
+		Sections: append([]eventspec.Section{field}, seated...)})
 	must(tb, errors.Join(keysErr, err, conn.Of(c).Send(tb.Context(), e.EventRef, &command.SetSale{State: holdfast.SaleOpen})))
 	return &festival{client: c, vault: person.NewVault(masters, person.StoreOf(c)), event: e.EventRef}
 }
@@ -113,7 +114,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	s.prints("vic", "report tickets fest -o csv", exitDenied, `your role`)
 	s.prints("vic", "report sales fest", exitOK, `total +1 +eur .* 49.50`)
 	s.prints("vic", "event watch fest --once", exitOK,
-		`paused .*\n1 of 10 tickets sold, 0 held, 9 available; revenue 49.50 EUR`)
+		`paused .*\n1 of 10 tickets sold, 0 in baskets, 0 on hold, 9 available; revenue 49.50 EUR`)
 	s.prints("vic", "event watch fest --once -o json", exitOK, `"revenue_minor": 4950`)
 	s.prints("operator", "report orders fest -o json", exitOK, `Names are left out.*\n.*"name":""`)
 	s.prints("operator", "report guests fest --master-keys-file "+secret, exitOK, `Zoë Müller +1 +Field`)

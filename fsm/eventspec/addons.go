@@ -149,11 +149,25 @@ const (
 	AskText    QuestionKind = 0 // one line, such as a name
 	AskChoice  QuestionKind = 1 // one of Question.Choices
 	AskConsent QuestionKind = 2 // a box to tick
+	// AskMarketing is a box by which a buyer opts in to the organizer's marketing. An event has at most one, for the whole order,
+	// and it is never required.
+	AskMarketing QuestionKind = 3
 )
 
 // String returns the kind's name in event files and in the HTTP API.
 func (k QuestionKind) String() string {
-	return map[QuestionKind]string{AskText: "text", AskChoice: "choice", AskConsent: "consent"}[k]
+	return map[QuestionKind]string{AskText: "text", AskChoice: "choice", AskConsent: "consent", AskMarketing: "marketing"}[k]
+}
+
+// IsCheckbox reports whether the answer is yes or nothing.
+func (k QuestionKind) IsCheckbox() bool { return k == AskConsent || k == AskMarketing }
+
+// MarketingQuestion returns the question of the kind AskMarketing, or nil.
+func (s *Spec) MarketingQuestion() *Question {
+	if at := slices.IndexFunc(s.Questions, func(q Question) bool { return q.Kind == AskMarketing }); at >= 0 {
+		return &s.Questions[at]
+	}
+	return nil
 }
 
 // Limits of questions.
@@ -203,8 +217,12 @@ func (s *Spec) validateQuestions() error {
 			return invalid(field+".name", "%q is the name on a personalized ticket: set personalized instead", HolderQuestionID)
 		case q.Label == "" || validLine(field, q.Label, questionMax) != nil:
 			return invalid(field+".label", "one line of 1 to %d characters", questionMax)
-		case q.Kind > AskConsent:
+		case q.Kind > AskMarketing:
 			return invalid(field+".type", "kind %d", q.Kind)
+		case q.Kind == AskMarketing && (q.Required || q.PerTicket):
+			return invalid(field+".type", "consent to marketing must be optional, and is asked once for the order")
+		case q.Kind == AskMarketing && i < len(s.Questions) && s.MarketingQuestion() != &s.Questions[i]:
+			return invalid(field+".type", "only one question can ask for consent to marketing")
 		case (q.Kind == AskChoice) != (len(q.Choices) > 0) || len(q.Choices) > ChoicesMax:
 			return invalid(field+".choices", "the type choice needs 1 to %d choices, other types have none", ChoicesMax)
 		case q.URL != "" && (!strings.HasPrefix(q.URL, "https://") || validLine(field, q.URL, questionMax) != nil):

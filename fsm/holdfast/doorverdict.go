@@ -80,7 +80,7 @@ type DoorTicket struct {
 
 // AtDoor returns what a door may know of one of the order's tickets. tier is that of its current seat.
 func (o *Order) AtDoor(t Ticket, tier TierIndex) DoorTicket {
-	return t.AtDoor(o.TicketRef(t), tier, o.InvoiceOpen)
+	return t.AtDoor(o.TicketRef(t), tier, o.InvoiceOpen || t.Import.State == ImportDue)
 }
 
 // AtDoor is Order.AtDoor for a caller that has no Order.

@@ -60,13 +60,19 @@ const (
 	HistoryEmailBounced     HistoryKind = 31 // an email to the buyer came back after the email server had accepted it
 	HistoryBanLifted        HistoryKind = 32 // the order stays cancelled, but its buyer may buy again
 	HistoryLinkedDispute    HistoryKind = 33 // a step of a dispute that is booked with an earlier order, which has paid for this one
+
+	// What the seller of an imported ticket has done.
+	HistoryCodeChanged HistoryKind = 34
+	HistorySuspended   HistoryKind = 35
+	HistoryResumed     HistoryKind = 36
 )
 
 var historyKindNames = []string{"", "booked", "captured", "refund_paid", "refund_retried", "email_requested",
 	"email_sent", "email_failed", "friend_emailed", "address_changed", "details_changed", "erased", "reseated", "transfer_started",
 	"transfer_cancelled", "transferred", "recalled", "returned", "return_withdrawn", "scanned_in", "scanned_out",
 	"scan_refused", "scan_undone", "exchanged", "replaces", "given_out", "cancelled", "banned",
-	"payment_recorded", "payment_corrected", "add_ons_bought", "email_bounced", "ban_lifted", "linked_dispute"}
+	"payment_recorded", "payment_corrected", "add_ons_bought", "email_bounced", "ban_lifted", "linked_dispute",
+	"code_changed", "suspended", "resumed"}
 
 func (k HistoryKind) String() string { return enumName(historyKindNames, "history_kind_", uint8(k)) }
 

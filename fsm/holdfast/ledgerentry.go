@@ -159,6 +159,8 @@ type RefundPreview struct {
 	Payouts     []Payout `cbor:",omitempty"`
 	Currency    Currency
 	LogPosition LogPosition `cbor:"-"`
+	// ImportedMinor is what imported tickets of the refund have cost elsewhere. holdfast pays nothing for them.
+	ImportedMinor int64 `cbor:",omitzero"`
 }
 
 // OrderRefund is one order's part of a RefundPreview.

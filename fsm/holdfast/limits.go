@@ -67,7 +67,7 @@ const (
 	PaymentRefBytesMax = 64
 
 	// PersonBytesMax is the maximum size of the encrypted personal data of a hold or an order.
-	PersonBytesMax = 20 << 10
+	PersonBytesMax = 21 << 10
 
 	// AttemptsMax is the maximum number of payment attempts for one hold. There is a limit because each attempt may
 	// reserve money on the buyer's card, and that money must later be released.

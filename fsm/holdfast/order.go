@@ -30,6 +30,9 @@ type Order struct {
 	// Transfers has every transfer of one of the tickets to a friend, oldest first.
 	Transfers []Transfer `cbor:",omitempty"`
 
+	// ExternalCodes has every external code that its tickets have had, by ticket number.
+	ExternalCodes map[TicketNumber][]ExternalCode `cbor:",omitempty" json:"-"`
+
 	// Links leads to all other orders that changes have linked to this one, oldest first, and then to its pending change.
 	Links []OrderLink `cbor:",omitempty"`
 
@@ -71,6 +74,8 @@ type Order struct {
 	// buyer has bounced or was dead-lettered since then.
 	EmailRound  uint16 `cbor:",omitzero"`
 	EmailFailed bool   `cbor:",omitzero"`
+	// ConsentWithdrawnAt is when the buyer said that they want no marketing; zero if they have not.
+	ConsentWithdrawnAt time.Time `cbor:",omitzero"`
 
 	LogPosition LogPosition `cbor:"-"`
 }
@@ -90,14 +95,15 @@ const (
 	SoldByCard        SaleKind = 5 // on the venue's own terminal
 	SoldComplimentary SaleKind = 6 // given away: the whole price is booked as a discount
 	SoldByExchange    SaleKind = 7 // the tickets that it replaces have paid for all of it; Sell refuses it
+	SoldElsewhere     SaleKind = 8 // imported from another seller, who has its money; Sell refuses it
 )
 
-var saleKindNames = []string{"", "payment", "free", "invoice", "cash", "card", "complimentary", "exchange"}
+var saleKindNames = []string{"", "payment", "free", "invoice", "cash", "card", "complimentary", "exchange", "import"}
 
 func (k SaleKind) String() string { return enumName(saleKindNames, "sale_kind_", uint8(k)) }
 
 // Valid reports whether k is one of the constants.
-func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldByExchange }
+func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldElsewhere }
 
 // ByStaff reports whether only staff can sell in this way. The payment provider has no part in such a sale.
 func (k SaleKind) ByStaff() bool { return k >= SoldByInvoice && k <= SoldComplimentary }

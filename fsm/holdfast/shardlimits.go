@@ -31,6 +31,9 @@ type ShardLimits struct {
 	CashiersMax         int
 	PaymentLinksMax     int
 	LetterheadsMax      int
+	ExternalCodesMax    int
+	ImportedTicketsMax  int
+	CodePoolMax         int
 
 	// Of a show.
 	MigrationRecordsMax int

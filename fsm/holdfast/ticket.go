@@ -48,6 +48,10 @@ type Ticket struct {
 	Holder TransferID `cbor:",omitzero"`
 	// TransferredVersion is the version that the ticket got when it was last transferred; 0 if it never was.
 	TransferredVersion uint32 `cbor:",omitzero"`
+
+	Import Import `cbor:",omitzero"`
+	// ExternalCode is the barcode of this version, if it has one that is not signed. Only the holder may see it.
+	ExternalCode string `cbor:",omitzero" json:"-"`
 }
 
 // Used reports whether the ticket has entered, even if it has left again.
@@ -86,7 +90,7 @@ type TicketStatus uint8
 // The statuses of a ticket. The numbers are sent on the wire.
 const (
 	TicketValid          TicketStatus = 1
-	TicketUnpaid         TicketStatus = 2 // the capture has failed, or the order was never paid
+	TicketUnpaid         TicketStatus = 2 // the capture has failed, the order was never paid, or it is ImportSuspended
 	TicketDisputed       TicketStatus = 3 // the buyer's bank disputes the payment, or has taken it back
 	TicketRefunded       TicketStatus = 4
 	TicketEventCancelled TicketStatus = 5

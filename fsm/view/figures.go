@@ -36,6 +36,8 @@ type Figures struct {
 	// OpenInvoices lists the orders whose invoices are not paid yet, and OpenInvoicesMinor is their part of the revenue.
 	OpenInvoices      Problem `json:"open_invoices"`
 	OpenInvoicesMinor int64   `json:"open_invoices_minor"`
+	// Imported is what other sellers have sold. The groups count its tickets, and none of its money.
+	Imported Imported `json:"imported,omitzero"`
 
 	Timeline       Series `json:"timeline"`  // seats sold over time, from the first order to the last
 	LastHour       Series `json:"last_hour"` // seats sold per minute
@@ -287,6 +289,7 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 		}
 	}
 	t.AddToMethod(method)
+	t.Imported.AddOrder(o)
 	if o.InvoiceOpen {
 		t.OpenInvoices.Add(o.ID)
 		t.OpenInvoicesMinor += o.Balance.DueMinor
@@ -317,6 +320,9 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 		}
 	}
 	t.Timeline.add(soldAtMs, sold)
+	if o.SaleKind == holdfast.SoldElsewhere { // an import says nothing about the pace of the sale
+		return
+	}
 	if soldAtMs >= t.LastHour.FromMs {
 		t.LastHour.add(soldAtMs, sold)
 	}

@@ -24,8 +24,10 @@ type Statement struct {
 
 	Capacity int        `json:"capacity"` // seats and standing tickets; 0 for a cancelled date
 	Blocked  int        `json:"blocked"`
-	Holds    []HoldLine `json:"holds,omitempty"` // the allocations, without that of accessible seats
-	// These count tickets, and no add-ons: Paid + Comps − Refunded − Exchanged = Tickets.
+	Holds    []HoldLine `json:"holds,omitempty"`   // the allocations, without that of accessible seats
+	Imported Imported   `json:"imported,omitzero"` // no other amount includes its money
+
+	// These count tickets, and no add-ons: Paid + Comps − Refunded − Exchanged + Imported.Tickets = Tickets.
 	Paid      int `json:"paid"`
 	Comps     int `json:"comps"` // tickets that cost nothing
 	Refunded  int `json:"refunded"`
@@ -55,6 +57,37 @@ type Proceeds struct {
 	BookingFeesMinor int64 `json:"booking_fees_minor"` // those left in the gross, without their tax
 	TaxMinor         int64 `json:"tax_minor"`          // all tax in the gross, on prices and on fees
 	NetMinor         int64 `json:"net_minor"`          // subtotal
+}
+
+// Imported counts what other sellers have sold, without the tickets that have ended. They have its money.
+type Imported struct {
+	Tickets     int   `json:"tickets"` // without add-ons
+	AmountMinor int64 `json:"amount_minor"`
+	// RefundedMinor is the price of those that staff have refunded here, or that have ended with a cancelled date. holdfast has paid
+	// nothing for them.
+	RefundedMinor int64 `json:"refunded_minor"`
+}
+
+// Add adds another count of the same currency.
+func (i *Imported) Add(other Imported) {
+	i.Tickets += other.Tickets
+	i.AmountMinor += other.AmountMinor
+	i.RefundedMinor += other.RefundedMinor
+}
+
+// AddOrder adds the imported tickets of an order.
+func (i *Imported) AddOrder(o *holdfast.Order) {
+	for _, t := range o.Tickets {
+		switch {
+		case t.Import.ID == "" || t.Import.State == holdfast.ImportCancelled:
+		case t.Ended:
+			i.RefundedMinor += t.Import.PriceMinor
+		case t.AddOn:
+			i.AmountMinor += t.Import.PriceMinor
+		default:
+			i.Add(Imported{Tickets: 1, AmountMinor: t.Import.PriceMinor})
+		}
+	}
 }
 
 // PriceLine counts the tickets or add-ons of one kind and price.
@@ -150,7 +183,7 @@ func (s *Statement) setSubtotals() {
 	for _, d := range s.Deductions {
 		s.SettleMinor += d.AmountMinor
 	}
-	s.Tickets = s.Paid + s.Comps - s.Refunded - s.Exchanged
+	s.Tickets = s.Paid + s.Comps - s.Refunded - s.Exchanged + s.Imported.Tickets
 }
 
 // Add adds another statement of the same currency. Holds and deductions of the same name become one line.
@@ -167,6 +200,7 @@ func (s *Statement) Add(other *Statement) {
 		s.addHolds(line)
 	}
 	s.OpenInvoicesMinor += other.OpenInvoicesMinor
+	s.Imported.Add(other.Imported)
 	s.Capacity += other.Capacity
 	s.Blocked += other.Blocked
 	s.Paid += other.Paid
@@ -240,7 +274,11 @@ func NewStatementTally(spec *eventspec.Spec, layout *eventspec.Layout, stateOf f
 // AddOrder adds one of the date's orders.
 func (t *StatementTally) AddOrder(o *holdfast.Order) {
 	hasTickets := slices.ContainsFunc(o.Tickets, func(ticket holdfast.Ticket) bool { return !ticket.AddOn })
+	t.sum.Imported.AddOrder(o)
 	for _, entry := range o.Entries {
+		if o.SaleKind == holdfast.SoldElsewhere {
+			break
+		}
 		for _, part := range entry.Parts {
 			proceeds := &t.sum.Proceeds
 			if !hasTickets || part.Kind == holdfast.PartTicket && o.Tickets[part.Ticket-1].AddOn {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -32,6 +33,7 @@ func init() {
 	onSite["waitlist's confirmation link"] = waitlistConfirmation
 	onSite["waitlist's offer link"] = waitlistOffer
 	onSite["payment link"] = paymentLink
+	onSite["unsubscribe link"] = unsubscribeLink
 	onSite["order link"] = orderLink
 	onSite[`link of "Find my order"`] = foundLink
 	onSite["confirmation code"] = confirmationCode
@@ -368,6 +370,23 @@ func waitlistConfirmation(s *site) credential {
 		works:   e.confirms,
 		never:   map[string]func() bool{"another event": func() bool { return s.newSoldOut().confirms(e.confirmation) }},
 		endings: s.onlyNewSecret(),
+	}
+}
+
+func unsubscribeLink(s *site) credential {
+	p := s.buy()
+	e, err := s.client.Event(s.Context(), client.Named(p.event))
+	must(s, err)
+	token := s.tokenOf(s.secrets.UnsubscribePath(e.EventRef, p.id))
+	opens := func(path, token string) bool { return s.newBrowser().get(path + "?t=" + url.QueryEscape(token)).ok() }
+	return credential{
+		secret: token,
+		works:  func(secret string) bool { return opens("/e/"+p.event+"/unsubscribe", secret) },
+		never: map[string]func() bool{
+			"the order":             func() bool { return opens("/api/v1/orders/"+p.id.String(), token) },
+			"another use of its id": func() bool { return opens("/api/v1/holds/"+p.id.Hold().String(), token) },
+		},
+		endings: map[string]func(){"a new secret": s.replaceSecret},
 	}
 }
 

@@ -70,7 +70,8 @@ func TestStaffGetNoLastingLinkAndNoCodeWithoutARecord(t *testing.T) {
 	for _, role := range organizer.AllStaff {
 		c := s.addUser("acme", role)
 		for path, body := range c.signIn().getEverything("gala", order.Order) {
-			if strings.Contains(body, p.token) || strings.Contains(body, code) && !strings.HasSuffix(path, "/tickets") {
+			isRecorded := strings.HasSuffix(path, "/tickets") || role == holdfast.RoleOwner && strings.Contains(path, "/turnstile-codes")
+			if strings.Contains(body, p.token) || strings.Contains(body, code) && !isRecorded {
 				t.Errorf("%s gets the buyer's link or a code at %s", role, path)
 			}
 		}
@@ -88,6 +89,9 @@ func TestStaffGetNoLastingLinkAndNoCodeWithoutARecord(t *testing.T) {
 		t.Errorf("the history says that tickets were given to %q, want %q", got, want)
 	}
 	audit := s.addUser("acme", holdfast.RoleAuditor).signIn().get("/dashboard/api/events/gala/audit").body
+	if got := strings.Count(audit, `"give_out_tickets"`); got < len(want)+2 {
+		t.Errorf("the audit log has %d records, want one for each role, and two for the turnstiles: %s", got, audit)
+	}
 	if author, _, _ := strings.Cut(want[1], " "); !strings.Contains(audit, "give_out_tickets") || !strings.Contains(audit, author) {
 		t.Errorf("the audit log lacks it: %s; want audit to contain %q, audit to contain %q",
 			audit, "give_out_tickets", author)

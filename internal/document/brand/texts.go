@@ -59,7 +59,7 @@ func (b *Brand) PrintedTexts(spec *eventspec.Spec) []string {
 	printed.Shapes = nil
 	printed.Prices.Steps = nil
 	printed.Questions = slices.DeleteFunc(slices.Clone(spec.Questions), func(q eventspec.Question) bool {
-		return !q.PerTicket || q.Kind == eventspec.AskConsent
+		return !q.PerTicket || q.Kind.IsCheckbox()
 	})
 	seller := &spec.Seller
 	texts := []string{seller.Name, seller.Address, seller.TaxID, seller.PayTo, spec.Details.Contact.Email}

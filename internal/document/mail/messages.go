@@ -566,6 +566,9 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 			v.Paragraphs[0] = tr.Text("Your invoice was not paid in full, so we have cancelled your order.")
 		}
 	}
+	if reason == holdfast.NotificationPaid && len(data.tickets(orderTicket.hasNewCode)) > 0 {
+		add(tr.Text("These tickets have new codes. Please use them instead of any that you got before."))
+	}
 	v.addRefunds(data, reason)
 	if slices.Contains(reasonsThatVoidAnOrder, reason) {
 		v.addUnaffected(data)

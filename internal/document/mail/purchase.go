@@ -180,7 +180,10 @@ func (v *messageView) addLinksToOtherOrders(data *messageData, reason holdfast.N
 func (v *messageView) addTickets(data *messageData) {
 	tr := v.Locale
 	for _, t := range data.tickets(func(t orderTicket) bool { return t.Status != holdfast.TicketExchanged }) {
-		seat := seatView{Status: statusForBuyer(t, tr), Price: tr.Money(data.Money(t.Amounts.Total()))}
+		seat := seatView{Status: statusForBuyer(t, tr), Price: tr.Money(data.Money(t.PriceMinor()))}
+		if t.Import.ID != "" && t.Import.PriceMinor == 0 { // the seller's file may have had no prices
+			seat.Price = ""
+		}
 		if data.Code != 0 { // an offer has none
 			seat.Name = t.Name
 		}
@@ -219,6 +222,9 @@ func (v *messageView) addBill(data *messageData) {
 		bill = data.purchase.Bill(tr)
 		v.HasNewTotal = bill.Total != data.purchase.Summaries[0].Total
 		v.Order = data.purchase.Code.String()
+		if data.purchase.IsPaidElsewhere() {
+			return
+		}
 	} else {
 		offer, layout := data.Source()
 		bill = ordersummary.NewBill(data.Spec, layout, offer.Tickets, offer.OrderFee, offer.Amount)
@@ -242,4 +248,11 @@ func (v *messageView) addBill(data *messageData) {
 		v.TaxIncluded = tr.Money(data.Money(bill.TaxIncludedMinor))
 		v.TaxName = eventinfo.TaxName(data.Spec.TimeZone.Name, tr)
 	}
+}
+
+// hasNewCode reports whether the buyer may have the ticket with another code: from its seller, or from before the event had a pool.
+func (t orderTicket) hasNewCode() bool {
+	sold, _ := t.order.Source()
+	isLate := func(c holdfast.ExternalCode) bool { return c.IsLate && c.Version == t.Version }
+	return t.Import.ID != "" && t.ExternalCode == "" || slices.ContainsFunc(sold.ExternalCodes[t.Number], isLate)
 }

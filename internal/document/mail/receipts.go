@@ -116,6 +116,9 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	case err != nil:
 		return nil, err
 	}
+	if query := to.Campaign.Query(); query != "" && !data.offerEnds.IsZero() { // the offer may be taken in another browser
+		data.link += "&" + query
+	}
 	address := r.cfg.Vault.EmailHash(data.Spec.Organization, to.Email)
 	if notification.Reason.StopsAfterComplaint() {
 		hasComplained, err := r.cfg.Orders.HasComplained(ctx, data.Spec.Organization, address)

@@ -45,6 +45,10 @@ func (v *messageView) addRefunds(data *messageData, reason holdfast.Notification
 	for _, note := range ordersummary.RefundNotes(records, data.Total.Currency, tr) {
 		v.Paragraphs = append(v.Paragraphs, note.Text)
 	}
+	isImported := func(t orderTicket) bool { return t.Import.PriceMinor > 0 }
+	if slices.ContainsFunc(tickets, isImported) || reason == holdfast.NotificationEventCancelled && len(data.tickets(isImported)) > 0 {
+		v.Paragraphs = append(v.Paragraphs, tr.Text("You bought these tickets in another shop, so this one cannot send your money back. Please ask the organizer."))
+	}
 	switch reason {
 	case holdfast.NotificationRefunded:
 		v.explainRefund(data, tickets, refunds)

@@ -28,6 +28,7 @@ var saleKindNames = map[holdfast.SaleKind]string{
 	holdfast.SoldByCard:        "card",
 	holdfast.SoldComplimentary: "complimentary",
 	holdfast.SoldByExchange:    "exchange",
+	holdfast.SoldElsewhere:     "imported",
 }
 
 // Basics returns the part of an order that its buyer sees too, without the URL.

@@ -69,6 +69,7 @@ func orderTickets(o *holdfast.Order, holders map[holdfast.TransferID]person.Pers
 	for i, t := range o.Tickets {
 		all[i] = organizer.OrderTicket{
 			Ticket:      Ticket(o, t, spec, layout),
+			Import:      ticketImport(t.Import),
 			Refunded:    t.Refunded,
 			Ended:       t.Ended,
 			Transferred: !t.Holder.IsZero(),
@@ -79,4 +80,11 @@ func orderTickets(o *holdfast.Order, holders map[holdfast.TransferID]person.Pers
 		}
 	}
 	return all
+}
+
+func ticketImport(origin holdfast.Import) *organizer.TicketImport {
+	if origin.ID == "" {
+		return nil
+	}
+	return &organizer.TicketImport{ID: origin.ID, PriceMinor: origin.PriceMinor, State: origin.State.String()}
 }

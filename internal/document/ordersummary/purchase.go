@@ -62,6 +62,11 @@ func (p *Purchase) Bill(l *locale.Locale) Bill {
 	return billOf(&p.Breakdown, items, p.Summaries[0].Spec)
 }
 
+// IsPaidElsewhere reports whether the purchase was imported, and has had no change that cost anything. Its bill says nothing then.
+func (p *Purchase) IsPaidElsewhere() bool {
+	return p.Orders[0].IsImported() && !slices.ContainsFunc(p.Orders, func(o holdfast.Order) bool { return o.Amount.AmountMinor != 0 })
+}
+
 // PurchaseTicket is a ticket with the order that has it.
 type PurchaseTicket struct {
 	Ticket

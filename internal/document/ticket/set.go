@@ -96,7 +96,7 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 			p.Includes = order.Spec.Tiers[t.Tier].Description
 		}
 		if holder.Only == 0 {
-			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}
+			p.Price = holdfast.Money{AmountMinor: t.PriceMinor(), Currency: order.Total.Currency}
 		}
 		if !t.SeatReturned {
 			p.Answers = answers(order.Spec.Questions, holder, t.Ticket)
@@ -138,7 +138,7 @@ func Codes(s *ticketcode.Signer, order ordersummary.Summary) []string {
 func answers(questions []eventspec.Question, holder Holder, ticket holdfast.Ticket) (list []Field) {
 	for _, a := range holder.Person.AnswersFor(ticket) {
 		at := eventspec.IndexOfID(questions, a.Question)
-		if at >= 0 && questions[at].Kind != eventspec.AskConsent {
+		if at >= 0 && !questions[at].Kind.IsCheckbox() {
 			if questions[at].Kind == eventspec.AskChoice && holder.Translate != nil {
 				a.Value = holder.Translate(a.Value)
 			}

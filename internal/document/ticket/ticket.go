@@ -6,10 +6,13 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 )
 
-// Code returns the signed code that is printed on a ticket of an order, or "" if the ticket is not valid.
+// Code returns the signed or external code that is printed on a ticket of an order, or "" if the ticket is not valid.
 func Code(s *ticketcode.Signer, o *holdfast.Order, t holdfast.Ticket) string {
 	if !t.Valid() {
 		return ""
+	}
+	if t.ExternalCode != "" {
+		return t.ExternalCode
 	}
 	return s.Code(ticketcode.Ticket{TicketRef: o.TicketRef(t), AddOn: t.AddOn})
 }

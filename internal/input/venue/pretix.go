@@ -1,6 +1,7 @@
 package venue
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -42,6 +43,7 @@ type pretixRow struct {
 	SeatLabel string `json:"seat_label"`
 	Position  position
 	Seats     []struct {
+		GUID     string `json:"seat_guid"`
 		Number   string `json:"seat_number"`
 		Position position
 		Category string
@@ -71,6 +73,17 @@ func rowKey(sec *eventspec.Section, row *eventspec.Row) string { return sec.Name
 // ImportPretix converts a pretix seating plan and writes it to out. pretix has no marker for wheelchair spaces and
 // companion seats, so the access map says which of its categories stand for them.
 func ImportPretix(in io.Reader, access map[string]eventspec.SeatAccess, out *eventfile.PlanWriter) error {
+	return convertPretix(in, access, out, map[string]eventspec.SeatName{})
+}
+
+// PretixSeatNames returns the name that ImportPretix gives each seat of a plan, by its seat_guid.
+func PretixSeatNames(plan []byte) (map[string]eventspec.SeatName, error) {
+	names := map[string]eventspec.SeatName{}
+	return names, convertPretix(bytes.NewReader(plan), nil, eventfile.NewPlanWriter(io.Discard), names)
+}
+
+func convertPretix(in io.Reader, access map[string]eventspec.SeatAccess, out *eventfile.PlanWriter,
+	seatNames map[string]eventspec.SeatName) error {
 	text, err := io.ReadAll(io.LimitReader(in, eventfile.PlanBytesMax+1))
 	if err != nil {
 		return err
@@ -89,6 +102,7 @@ func ImportPretix(in io.Reader, access map[string]eventspec.SeatAccess, out *eve
 		access: access,
 
 		droppedWords: map[string]bool{},
+		seatNames:    seatNames,
 	}
 	for _, c := range typed.Categories {
 		p.tier(c.Name)
@@ -140,7 +154,8 @@ type pretixImport struct {
 	access map[string]eventspec.SeatAccess
 	errs   []error
 
-	droppedWords map[string]bool // the templates of labels that were warned of
+	droppedWords map[string]bool               // the templates of labels that were warned of
+	seatNames    map[string]eventspec.SeatName // by seat_guid
 }
 
 // usualWords are the templates of pretix that say what tickets say anyway.
@@ -221,6 +236,7 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) e
 					name, label, s.Number)
 				continue
 			}
+			p.seatNames[s.GUID] = eventspec.SeatName{Section: name, Row: label, Number: s.Number}
 			seats[label] = append(seats[label], eventspec.Seat{
 				Label:  s.Number,
 				Tier:   eventspec.TierOf(p.tier(s.Category)),

@@ -237,6 +237,12 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/reports/statement", owners, d.setDeduction},
 		{"GET /events/{event}/guests", guestReaders, d.guestsPage},
 
+		{"GET /events/{event}/import", owners, d.importPage},
+		{"GET /events/{event}/orders/{order}/customer", orderReaders, d.customerPage},
+		{"POST /events/{event}/orders/{order}/unsubscribe", organizer.WithdrawConsent.Row.Roles, d.withdrawConsent},
+		{"GET /organization/mailing-list", owners, ofOrganization(d.mailingListPage)},
+
+		{"GET /events/{event}/turnstiles", owners, d.turnstilesPage},
 		{"GET /events/{event}/door", allStaff, d.doorPage},
 		{"GET /events/{event}/scanner", organizer.DoorStaff, d.scannerPage},
 		{"GET /scanner/{file}", nil, d.scannerFile},

@@ -151,7 +151,7 @@ func TestADateCanTakeTheTimeOfACancelledOrPostponedOne(t *testing.T) {
 	owner.get("/dashboard/events/gala/dates").want(200, secondDate+"-2", thirdDate+"-2")
 
 	// What is shared names the show, from whichever date it is taken.
-	owner.get("/dashboard/events/"+thirdDate+"/edit/publish").want(200, "/e/gala<")
+	owner.get("/dashboard/events/"+thirdDate+"/edit/publish").want(200, "/e/gala/dates<")
 }
 
 func TestADateGetsItsOwnPriceInTheForm(t *testing.T) {

@@ -35,12 +35,14 @@ var eventTabs = []tabGroup{
 	{"Orders", []tab{
 		{"All orders", "/orders", orderReaders},
 		{"Email ticket holders", "/write", orderReaders},
+		{"Import", "/import", owners},
 		{"Waitlist", "/waitlist", organizer.Reviewers},
 		{"Fraud review", "/review", organizer.Reviewers},
 	}},
 	{"Check-in", []tab{
 		{"Attendance", "/door", allStaff},
 		{"Guest list", "/guests", guestReaders},
+		{"Turnstiles", "/turnstiles", owners},
 	}},
 	{"Reports", []tab{
 		{"Sales and exports", "/reports", allStaff},

@@ -20,6 +20,7 @@ var settingsTabs = []tab{
 	{Text: "Venues", Path: venuesPath},
 	{Text: "Translations", Path: "/organization/translations"},
 	{Text: "Payments", Path: "/organization/payments"},
+	{Text: "Mailing list", Path: "/organization/mailing-list"},
 	{Text: "Team", Path: "/organization/people"},
 	{Text: "API keys", Path: "/api-keys"},
 	{Text: "Webhooks", Path: "/organization/webhooks"},

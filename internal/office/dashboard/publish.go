@@ -125,9 +125,17 @@ func (d *Dashboard) deleteDraft(req *request) error {
 	return nil
 }
 
-// ShopURL returns the URL for buyers. For a date of a show it is that of the show, which leads to its next date.
+// ShopURL returns the URL for buyers. For a show that is the list of its dates, because a date can have the show's own name.
 func (req *request) ShopURL() string {
-	return cmp.Or(strings.TrimSuffix(req.d.PublicURL, "/"), "//"+req.Host) + "/e/" + url.PathEscape(req.Event.Spec.ShowName())
+	shop := req.siteURL() + "/e/" + url.PathEscape(req.Event.Spec.ShowName())
+	if req.IsShow() {
+		return shop + "/dates"
+	}
+	return shop
+}
+
+func (req *request) siteURL() string {
+	return cmp.Or(strings.TrimSuffix(req.d.PublicURL, "/"), "//"+req.Host)
 }
 
 // Snippets returns the HTML that puts the event's shop on another site: with a script, and as a plain frame.
@@ -136,7 +144,7 @@ func (req *request) Snippets() (snippets struct{ Script, Frame string }) {
 	name := req.Event.Spec.ShowName()
 	snippets.Script = fmt.Sprintf(
 		"<script src=%q data-event=\"%s\" async></script>\n<noscript><a href=%q>Tickets</a></noscript>",
-		strings.TrimSuffix(shop, "/e/"+url.PathEscape(name))+page.EmbedScriptPath,
+		req.siteURL()+page.EmbedScriptPath,
 		html.EscapeString(name),
 		shop,
 	)

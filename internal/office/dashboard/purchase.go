@@ -62,6 +62,11 @@ func (v purchaseView) Ended() []ordersummary.EndedTicket {
 // PurchaseTone returns the colour of the purchase's badge.
 func (v purchaseView) PurchaseTone() string { return orderTones[v.Purchase.Status.String()] }
 
+// WhenAndWhere returns the start of a date in words, with its city and venue.
+func (purchaseView) WhenAndWhere(date ordersummary.Date) string {
+	return eventinfo.WhenAndWhere(date.Spec, locale.English)
+}
+
 // When returns the start of a date in words.
 func (purchaseView) When(date ordersummary.Date) string {
 	return eventinfo.When(date.Spec, locale.English)

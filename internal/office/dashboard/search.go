@@ -102,15 +102,30 @@ func (searchPage) Sold(o organizer.FoundOrder) string {
 type foundPurchase struct {
 	Code, Status string
 	Total        holdfast.Money
-	Seats        []string // of the tickets that have not ended, if there are several orders
+	Seats        []string // of the tickets that have not ended, unless all have
+	Note         string   // such as "Partly refunded"
 }
 
 // PurchaseOf returns the row for an order.
 func (searchPage) PurchaseOf(o organizer.FoundOrder) foundPurchase {
 	if o.Purchase == nil {
 		row := foundPurchase{Code: o.Code, Status: o.Status, Total: holdfast.Money{AmountMinor: o.TotalMinor, Currency: o.Amount.Currency}}
-		for _, t := range o.Tickets {
+		isRefunded := func(t organizer.OrderTicket) bool { return t.Status == holdfast.TicketRefunded.String() }
+		kept := slices.DeleteFunc(slices.Clone(o.Tickets), isRefunded)
+		switch {
+		case len(kept) == 0:
+			kept = o.Tickets
+		case len(kept) < len(o.Tickets) || len(o.Refunds) > 0:
+			row.Note = "Partly refunded"
+		}
+		for _, t := range kept {
 			row.Seats = append(row.Seats, t.Seat.String())
+		}
+		if o.Kind == holdfast.SoldComplimentary.String() {
+			row.Note = "Comp"
+		} else if kept[0].Import != nil {
+			row.Status = "imported"
+			row.Note = importNote(kept)
 		}
 		return row
 	}
@@ -129,3 +144,20 @@ func (searchPage) PurchaseOf(o organizer.FoundOrder) foundPurchase {
 
 // Tone returns the colour of the row's badge.
 func (p foundPurchase) Tone() string { return orderTones[p.Status] }
+
+// importNote says what is not well with the tickets of an imported order, if anything.
+func importNote(tickets []organizer.OrderTicket) string {
+	for _, t := range tickets {
+		switch {
+		case t.Import.State == holdfast.ImportCancelled.String():
+			return "Cancelled by the seller"
+		case t.Ended:
+			return "Refunded"
+		case t.Import.State == holdfast.ImportSuspended.String():
+			return "Blocked or not paid"
+		case t.Import.State == holdfast.ImportDue.String():
+			return "Not paid, but enters"
+		}
+	}
+	return ""
+}

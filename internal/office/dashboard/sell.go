@@ -300,7 +300,7 @@ type question struct {
 // Questions lists what the event asks the customer of a basket.
 func (req *request) Questions(h holdfast.Hold) (all []question) {
 	for q, about := range checkout.Questions(req.Event, h.Seats) {
-		asked := question{Question: q, Field: checkout.AnswerInput(&q, about), Consent: q.Kind == eventspec.AskConsent}
+		asked := question{Question: q, Field: checkout.AnswerInput(&q, about), Consent: q.Kind.IsCheckbox()}
 		if about.Seat != nil {
 			asked.Seat = req.Event.Layout.Label(*about.Seat)
 		}
@@ -505,7 +505,7 @@ func (d *Dashboard) showTickets(req *request) error {
 }
 
 var saleKindTexts = map[string]string{"payment": "Online", "card": "Card terminal", "free": "Free of charge",
-	"transfer": "Bank transfer", "refund_due": "Refunds to pay out"}
+	"transfer": "Bank transfer", "import": "Imported", "refund_due": "Refunds to pay out"}
 
 // PaidBy returns the label of a payment method, given the name of its holdfast.Tender or SaleKind.
 func (req *request) PaidBy(name string) string {

@@ -161,7 +161,10 @@ func TestAStatementHasDeductionsAndMarksACancelledDate(t *testing.T) {
 	b.post(page, "name", "Rent").want(200, "give an amount")
 	b.as(holdfast.RoleViewer).post(page, "remove", "Rent").want(403)
 	b.post(page, "remove", "Rent").want(200, "is removed").lacks("€5.50")
+	b.post(page, "name", "Crew", "amount", "7", "dates", "all").want(200, "Crew<td>−€21.00")
 	b.post(atBarn+"/date/cancel", "key", "cancel-barn", "confirm", secondDate).want(200)
+	b.get(page+"?dates=all").want(200, "Crew<td>−€14.00")
+	b.post(atBarn+"/reports/statement", "name", "Cancellation fee", "amount", "9").want(200, "Cancellation fee<td>−€9.00")
 	b.get(page+"?dates=all").want(200, "Leeds, Barn (cancelled)<td>0<td>0", "Total<td>40<td>2<td>0", "VAT by rate")
 	for format, begins := range map[string]string{"pdf": "%PDF-", "xlsx": "PK", "csv": "\ufeffDate,Starts,City,Venue,Status,Part,Item"} {
 		if file := b.body("/dashboard/api/events/gala/statement/export?dates=all&format=" + format).String(); !strings.HasPrefix(file, begins) {

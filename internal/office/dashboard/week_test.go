@@ -203,8 +203,8 @@ func TestACancelledEventThatIsRepeatedLeadsToItsNewDates(t *testing.T) {
 	s.stranger().await("/e/gala", "cancelled")
 
 	const next = "/e/gala-2041-03-29"
-	added := owner.post(gala+"/edit/copy", "weeks", "1").want(200, "/e/gala<")
-	owner.post(added.Request.URL.Path, "open", "yes").want(200, "Share this link", "/e/gala<")
+	added := owner.post(gala+"/edit/copy", "weeks", "1").want(200, "/e/gala/dates<")
+	owner.post(added.Request.URL.Path, "open", "yes").want(200, "Share this link", "/e/gala/dates<")
 	s.stranger().await("/e/gala", next) // the cancelled date leads to the new one
 }
 

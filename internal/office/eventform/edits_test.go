@@ -48,7 +48,7 @@ func TestEveryControlFromEachValueToEachOther(t *testing.T) {
 					continue
 				}
 				results, changed := p.saveEachValue(to)
-				hasEffect[id] = hasEffect[id] || changed || to.path == "_unused"
+				hasEffect[id] = hasEffect[id] || changed
 				kind := fmt.Sprint(to.Control, to.After, to.path == "name")
 				if changed && (soak.Enabled() || !isPaired[kind]) {
 					isPaired[kind] = true
@@ -64,7 +64,7 @@ func TestEveryControlFromEachValueToEachOther(t *testing.T) {
 	}
 	for list, ofList := range controls {
 		for label := range ofList {
-			if !hasEffect[[2]string{list, label}] {
+			if !hasEffect[[2]string{list, label}] && ofList[label].path != "_unused" {
 				t.Errorf("%q in the list %q has changed nothing: give it another value, or an event that needs it",
 					label, list)
 			}

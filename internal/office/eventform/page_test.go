@@ -111,6 +111,7 @@ func (p *page) newForm() *eventform.Form {
 	must(p, err)
 	form.Accounts = []eventform.Option{{Value: "acct_one", Text: "First"}, {Value: "acct_two", Text: "Second"}}
 	form.SetVenues([]organizer.Venue{barn}, nil)
+	form.SetTeam([]string{"north@example.org", "south@example.org"})
 	return form
 }
 

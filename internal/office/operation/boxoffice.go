@@ -251,6 +251,7 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 		if customer.Answers, err = checkAnswers(c.Event, h.Seats, in); err != nil {
 			return err
 		}
+		customer.Consent = person.ConsentIn(customer.Answers, &c.Event.Spec, strings.Clone, c.now())
 	}
 	if customer != (person.Person{}) && c.Vault == nil {
 		return notSold("master-keys-file", "names, addresses and answers need the master keys")
@@ -343,7 +344,7 @@ func checkAnswers(e *view.Event, seats []holdfast.SeatIndex, in *organizer.SellR
 
 func describeQuestion(q eventspec.Question) string {
 	form := cmp.Or(strings.Join(q.Choices, " | "), "one line")
-	if q.Kind == eventspec.AskConsent {
+	if q.Kind.IsCheckbox() {
 		form = person.Yes
 	}
 	if q.PerTicket {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
@@ -52,7 +53,7 @@ func (c *Call) exportRecord(r person.Record, address string) (out organizer.Pers
 		}
 	}
 	out = organizer.PersonalRecord{Event: e.Name, Name: p.Name, Email: p.Email.String(),
-		PreviousEmail: p.PreviousEmail.String(), Language: p.Language}
+		PreviousEmail: p.PreviousEmail.String(), Language: p.Language, Campaign: p.Campaign.Query()}
 	if p.Billing != (person.Billing{}) {
 		out.Billing = new(organizer.Billing(p.Billing))
 	}
@@ -65,6 +66,7 @@ func (c *Call) exportRecord(r person.Record, address string) (out organizer.Pers
 	case err == nil:
 		out.Kind = "purchase"
 		out.Code = o.Code.String()
+		out.Consent = consentOf(&e, &report.Order{Order: o, Person: p})
 		out.Notes, err = c.notesOn(&o)
 		return out, err
 	case !errors.Is(err, holdfast.NotFound):

@@ -79,7 +79,7 @@ func scanTicket(c *Call, in *organizer.ScanRequest) (out organizer.Scan, err err
 		}
 	default:
 		var valid bool
-		if cmd.Ticket, valid, err = c.verify(in.Code, in.Alternative); err != nil {
+		if cmd.Ticket, valid, err = c.ticketOfCode(in.Code, in.Alternative); err != nil {
 			return out, err
 		} else if !valid {
 			v := holdfast.ScanInvalid
@@ -114,13 +114,9 @@ func (c *Call) sendScan(id holdfast.ScanID, cmd command.Command) (organizer.Scan
 	return newScan(c.Event, *result.Scan), nil
 }
 
-// verify returns the ticket of the first code that has a valid signature.
-func (c *Call) verify(codes ...string) (_ holdfast.TicketRef, valid bool, _ error) {
-	signer, err := c.TicketSigner()
-	if err != nil {
-		return holdfast.TicketRef{}, false, err
-	}
-	verifier, err := ticket.NewVerifier(signer.Public())
+// ticketOfCode returns the ticket of the first code that has a valid signature, or else is an external code of the show.
+func (c *Call) ticketOfCode(codes ...string) (_ holdfast.TicketRef, valid bool, _ error) {
+	verifier, err := c.verifier()
 	if err != nil {
 		return holdfast.TicketRef{}, false, err
 	}
@@ -129,7 +125,16 @@ func (c *Call) verify(codes ...string) (_ holdfast.TicketRef, valid bool, _ erro
 			return t.TicketRef, true, nil
 		}
 	}
-	return holdfast.TicketRef{}, false, nil
+	ref, err := c.finder().TicketOfExternalCode(c, codes...)
+	return ref, ref.Number != 0, err
+}
+
+func (c *Call) verifier() (*ticket.Verifier, error) {
+	signer, err := c.TicketSigner()
+	if err != nil {
+		return nil, err
+	}
+	return ticket.NewVerifier(signer.Public())
 }
 
 func newScan(e *view.Event, s holdfast.Scan) organizer.Scan {
@@ -143,7 +148,7 @@ func newScan(e *view.Event, s holdfast.Scan) organizer.Scan {
 	case s.GivenUp:
 		out.Message = "Checked in, then refunded, returned, exchanged or transferred"
 	case s.InvoiceOpen && s.Verdict == holdfast.ScanWelcome:
-		out.Message = "Welcome, but the invoice is not paid"
+		out.Message = "Welcome, but the order is not paid yet"
 	}
 	if s.Known {
 		out.Seat = e.Layout.Label(s.Seat)

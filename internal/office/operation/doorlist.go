@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -15,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 )
 
 // This file makes the list with which a scanner goes on without a network.
@@ -39,6 +41,9 @@ func getDoorList(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 			}
 			tickets = append(tickets, t)
 		}
+		if err := c.addExternalCodes(&list); err != nil {
+			return nil, 0, err
+		}
 		data, err := encodeDoorList(list, c.Event, tickets)
 		return data, doorListReuse * time.Since(began), err
 	})
@@ -47,6 +52,22 @@ func getDoorList(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 			_, err := w.Write(data)
 			return err
 		}}, err
+}
+
+func (c *Call) addExternalCodes(list *organizer.DoorList) error {
+	for t, err := range conn.Items(context.WithoutCancel(c), c.DataClient, c.Event.EventRef, query.ExternalTickets, query.None{}) {
+		if err != nil {
+			return err
+		}
+		for _, code := range t.Codes {
+			list.ExternalCodes = append(list.ExternalCodes,
+				organizer.ExternalCode{Hash: ticketcode.HashExternal(code.Code), Ticket: t.Ref.String(), Version: code.Version})
+			if strings.Trim(code.Code, "0123456789") == "" && !slices.Contains(list.NumericLengths, len(code.Code)) {
+				list.NumericLengths = append(list.NumericLengths, len(code.Code))
+			}
+		}
+	}
+	return nil
 }
 
 // encodeDoorList completes a list and compresses it. It sorts the tickets by seat, so that their labels compress well.

@@ -125,6 +125,8 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 		case x.Door != "":
 			entry.Text += " at " + x.Door
 		case x.Kind == holdfast.HistoryExchanged: // its amount stays in the purchase
+		case x.Ledger == holdfast.LedgerSale && o.SaleKind == holdfast.SoldElsewhere:
+			entry.Text = "Imported"
 		case x.Ledger == holdfast.LedgerSale && origin != nil && len(origin.Tickets) > 0:
 			entry.Text = "Issued in exchange"
 			if o.Balance.PaidMinor > 0 {
@@ -174,6 +176,9 @@ var historyTexts = map[string]string{
 	"invoice_cancelled":    "Invoice cancelled",
 	"cancelled":            "Cancelled, because it was not paid in time",
 	"banned":               "Cancelled with its group, after a review",
+	"code_changed":         "The seller changed the code",
+	"suspended":            "Blocked or unpaid at the seller",
+	"resumed":              "Valid again at the seller",
 	"ban_lifted":           "Ban lifted: the buyer may buy again",
 	"email_requested":      "Tickets requested again",
 	"email_sent":           "Email to the buyer",

@@ -142,6 +142,10 @@ var expensiveRows = map[*organizer.Row]budget.Kind{
 	organizer.DeleteEvent.Row:   budget.File,
 	pagedata.File.Row:           budget.File,
 
+	organizer.GetCustomer.Row:              budget.Search,
+	organizer.WithdrawConsent.Row:          budget.Search,
+	organizer.GetCodePool.Row:              budget.Search,
+	organizer.ListTurnstileCodes.Row:       budget.Search,
 	organizer.GetStatement.Row:             budget.Search,
 	organizer.ExportStatement.Row:          budget.Search,
 	organizer.SetDeduction.Row:             budget.Search,

@@ -102,6 +102,8 @@ func (s *shop) state() string {
 	gala := organizer.EventRef{Event: "gala"}
 	add(organizer.GetEvent.Call(ctx, s.owner, gala))
 	add(organizer.GetQueue.Call(ctx, s.owner, gala))
+	statement, _ := organizer.GetStatement.Call(ctx, s.owner, organizer.StatementRequest{EventRef: gala})
+	all = append(all, statement.Deductions)
 	add(organizer.GetProgress.Call(ctx, s.owner, gala))
 	add(organizer.ListHolderEmails.Call(ctx, s.owner, gala))
 	add(organizer.ListCodes.Call(ctx, s.owner, organizer.EventListRequest{
@@ -330,13 +332,16 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 var withoutKey = []*organizer.Row{organizer.SetDeduction.Row, organizer.EraseBuyer.Row, organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
 	organizer.CreateAPIKey.Row, organizer.UndoScan.Row, organizer.CreateWebhook.Row,
 	organizer.CopyShow.Row, organizer.RepeatDate.Row,
-	organizer.StopRehearsal.Row,         // see TestARehearsalStartsAndStopsOnce
-	organizer.ConnectPaymentAccount.Row, // see TestKeysOfAnAccountAreCheckedAndNeverComeBack
-	organizer.ConfirmPaymentAccount.Row, // see TestAFormerOwnersAccountTakesNoNewEvents
-	organizer.RemindWinners.Row,         // see TestStaffExcludeEntriesAndLookAfterTheWinners
-	organizer.RunPaymentSelftest.Row,    // a repeat is another test
-	organizer.SendTestEmail.Row,         // it changes nothing
-	organizer.Redeliver.Row}             // the receiver knows a repeat by its id
+	organizer.StopRehearsal.Row,                            // see TestARehearsalStartsAndStopsOnce
+	organizer.ConnectPaymentAccount.Row,                    // see TestKeysOfAnAccountAreCheckedAndNeverComeBack
+	organizer.ConfirmPaymentAccount.Row,                    // see TestAFormerOwnersAccountTakesNoNewEvents
+	organizer.RemindWinners.Row,                            // see TestStaffExcludeEntriesAndLookAfterTheWinners
+	organizer.RunPaymentSelftest.Row,                       // a repeat is another test
+	organizer.SendTestEmail.Row,                            // it changes nothing
+	organizer.ImportTickets.Row,                            // see TestALaterFileAddsChangesAndCancels
+	organizer.AddToCodePool.Row, organizer.ImportScans.Row, // see TestTurnstilesGetExactCodesAndGiveTheirScans
+	organizer.WithdrawConsent.Row, // the shard keeps the first time
+	organizer.Redeliver.Row}       // the receiver knows a repeat by its id
 
 func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 	s := newShop(t)

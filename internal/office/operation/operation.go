@@ -55,6 +55,8 @@ type Config struct {
 	Webhooks  webhook.Config  // its endpoints are not used
 	// PaymentLinkPath is clustersecret.Secrets.PaymentLinkPath. It is nil if OrderPath is.
 	PaymentLinkPath func(holdfast.EventRef, holdfast.HoldID) string
+	// UnsubscribePath is clustersecret.Secrets.UnsubscribePath. It is nil if OrderPath is.
+	UnsubscribePath func(holdfast.EventRef, holdfast.OrderID) string
 	// ProbeDrand is for eventcheck.Drand. It is nil outside a frontend.
 	ProbeDrand  func(context.Context) error
 	Payments    Payments

@@ -176,7 +176,8 @@ func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPr
 		return out, explainExchanged(&holdfast.Refusal{Op: "refund", Outcome: p.Refused})
 	}
 	out = organizer.RefundPreview{Amount: holdfast.Money{AmountMinor: p.AmountMinor, Currency: p.Currency},
-		KeptMinor: p.KeptMinor, Tickets: []string{}, Parts: []organizer.RefundPart{}, Payouts: payouts(p.Payouts)}
+		KeptMinor: p.KeptMinor, ImportedMinor: p.ImportedMinor,
+		Tickets: []string{}, Parts: []organizer.RefundPart{}, Payouts: payouts(p.Payouts)}
 	for _, refunded := range p.Orders {
 		o := purchase.Order(refunded.Order)
 		for _, part := range refunded.Entry.Parts {

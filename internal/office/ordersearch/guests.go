@@ -1,6 +1,7 @@
 package ordersearch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -41,8 +42,7 @@ func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, er
 			}
 			return likenessOfTicket(words, &f.Event.Spec, o, t, false)
 		}
-		if o, err := f.orderWithCode(ctx, TrimTicketNumber(text)); !errors.Is(err, holdfast.NotFound) {
-			only, _ := holdfast.ParseTicketName(text)
+		if o, only, err := f.orderWithAnyCode(ctx, text); !errors.Is(err, holdfast.NotFound) {
 			orders = func(yield func(report.Order, error) bool) {
 				if yield(o, err) && err == nil && only.Number == 0 {
 					f.otherOrdersOfPurchase(ctx, &o.Order, yield)
@@ -89,6 +89,22 @@ func (f Finder) otherOrdersOfPurchase(ctx context.Context, o *holdfast.Order, yi
 			return
 		}
 	}
+}
+
+// orderWithAnyCode is orderWithCode for a text that may also be the name of a ticket, or its external code. It then returns that
+// ticket too.
+func (f Finder) orderWithAnyCode(ctx context.Context, text string) (report.Order, holdfast.TicketRef, error) {
+	o, err := f.orderWithCode(ctx, TrimTicketNumber(text))
+	if !errors.Is(err, holdfast.NotFound) {
+		ticket, _ := holdfast.ParseTicketName(text)
+		return o, ticket, err
+	}
+	ticket, externalErr := f.TicketOfExternalCode(ctx, text)
+	if externalErr != nil || ticket.Event != f.Event.ID {
+		return o, ticket, cmp.Or(externalErr, err)
+	}
+	o, err = f.orderWithCode(ctx, ticket.Order.String())
+	return o, ticket, err
 }
 
 // orderWithCode returns an error of kind holdfast.NotFound if the text is not the code of an order.

@@ -85,6 +85,7 @@ type Match struct {
 //   - parts of the name and address of the buyer, or of a friend who holds a ticket, in any order; this needs a Vault;
 //   - a seat or a row, such as C12, "row c seat 12" or Stalls/C;
 //   - the short code of an order, such as K7M3QXA, or the name or id of a ticket;
+//   - the order number, the id or the code that an imported ticket has at its seller;
 //   - a ticket code, an access code or a promotion code;
 //   - the reference of a payment attempt, an invoice or a manual refund, or the number of a receipt;
 //   - an id with the prefix ord, hold, cmd, buyer, contact, promo, code or eff, the link to an order, or at least
@@ -166,7 +167,7 @@ func (f Finder) LookUp(ctx context.Context, text string) iter.Seq2[Match, error]
 		if f.findNamed(ctx, text, yield) || f.findByAddress(ctx, text, yield) || !f.isFirstPage() {
 			return
 		}
-		if o, err := f.orderWithCode(ctx, TrimTicketNumber(text)); !errors.Is(err, holdfast.NotFound) {
+		if o, _, err := f.orderWithAnyCode(ctx, text); !errors.Is(err, holdfast.NotFound) {
 			yield(Match{Order: o}, err)
 		}
 	}
@@ -261,6 +262,16 @@ func (f Finder) namedOrder(ctx context.Context, text string) (id holdfast.OrderI
 	return o.ID, true, err
 }
 
+// TicketOfExternalCode returns what a signed code would say in place of the first text that is an external code of the show. It is
+// zero if none is.
+func (f Finder) TicketOfExternalCode(ctx context.Context, texts ...string) (holdfast.TicketRef, error) {
+	readings := ticketcode.ExternalReadings(texts...)
+	if len(readings) == 0 {
+		return holdfast.TicketRef{}, nil
+	}
+	return conn.Ask(ctx, f.Client, f.Event.EventRef, query.ExternalCode, query.ExternalCodeRequest{Readings: readings})
+}
+
 // TrimTicketNumber turns the name or id of a ticket, such as K7M3QXA-2, into that of its order. Other text is unchanged.
 func TrimTicketNumber(text string) string { return ticketNumberSuffix.ReplaceAllString(text, "$1") }
 
@@ -278,6 +289,7 @@ func (f Finder) OrderID(ctx context.Context, text string) (holdfast.OrderID, err
 type parsedQuery struct {
 	text           string
 	words          []nameWord
+	readings       []string // as an external code
 	partialOrderID string
 	orderCode      holdfast.OrderCode // only a candidate: a name or a promotion code can look the same
 	seat           *seatQuery
@@ -296,7 +308,7 @@ func (f Finder) parseQuery(ctx context.Context, text string) (q parsedQuery, err
 		return q, invalid("query", "%d bytes, at most %d", len(text), queryBytesMax)
 	}
 	q = parsedQuery{text: text, words: nameWords(text), seat: newSeatQuery(f.Event.Layout, text),
-		orders: map[holdfast.OrderID]bool{}}
+		orders: map[holdfast.OrderID]bool{}, readings: ticketcode.ExternalReadings(text)}
 	if lower := strings.ToLower(text); partialOrderIDPattern.MatchString(lower) {
 		q.partialOrderID = lower
 	}
@@ -367,10 +379,20 @@ func errUnmatched(p *holdfast.Payment) error {
 	return invalid("query", "the payment %s of %s has no order, because the sale was refused or too late; %s", p.Ref, charged, state)
 }
 
+// namesExternal reports whether the text is an imported ticket's id or order number at its seller, or an external code that the ticket has had.
+func (q *parsedQuery) namesExternal(o *report.Order, t holdfast.Ticket) bool {
+	_, id, _ := strings.Cut(t.Import.ID, ":")
+	return id != "" && (strings.EqualFold(id, q.text) || strings.EqualFold(o.Payment, q.text)) ||
+		slices.ContainsFunc(o.ExternalCodes[t.Number], func(c holdfast.ExternalCode) bool {
+			return slices.Contains(q.readings, c.Code)
+		})
+}
+
 func (q *parsedQuery) likenessOf(spec *eventspec.Spec, o *report.Order) likeness {
 	switch {
 	case q.orders[o.ID],
 		o.Payment == q.text,
+		slices.ContainsFunc(o.Tickets, func(t holdfast.Ticket) bool { return q.namesExternal(o, t) }),
 		equalNonZero(q.buyer, o.Buyer),
 		equalNonZero(q.emailHash, o.EmailHash),
 		equalNonZero(q.promo, o.Promo),

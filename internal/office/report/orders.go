@@ -179,7 +179,7 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 				ordersummary.TicketName(o.Code, t.Number), kind, t.Status.String(), name.Section, name.Row, name.Number,
 				e.Spec.Tiers[t.Tier].Name, priceType)
 			cells = appendDays(append(cells, o.holderCells(t)...), t, len(dayColumns))
-			rows = append(rows, o.appendAnswers(cells, e, t))
+			rows = append(rows, append(o.appendAnswers(cells, e, t), importCells(e, t.Import)...))
 		}
 		for _, kind := range partsWithoutTicket {
 			var sold holdfast.Amounts
@@ -189,13 +189,21 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			if left := o.booked(kind, 0); cmp.Or(sold, left) != (holdfast.Amounts{}) {
 				cells := o.row(e, sold, left, "", kind.String(), "", "", "", "", "", "")
 				cells = appendDays(append(cells, "", "", ""), holdfast.Ticket{}, len(dayColumns))
-				rows = append(rows, o.appendAnswers(cells, e))
+				rows = append(rows, append(o.appendAnswers(cells, e), importCells(e, holdfast.Import{})...))
 			}
 		}
 		return rows
 	})
-	columns := slices.Concat(buyerColumns, ticketColumns, amountColumns, holderColumns, dayColumns, answerColumns(e))
+	columns := slices.Concat(buyerColumns, ticketColumns, amountColumns, holderColumns, dayColumns, answerColumns(e),
+		[]string{"import_id", "import_price"})
 	return sheet.Table{Name: "Tickets", Columns: columns, Rows: rows}
+}
+
+func importCells(e *view.Event, origin holdfast.Import) []any {
+	if origin.ID == "" {
+		return []any{"", nil}
+	}
+	return appendMoney([]any{origin.ID}, e, origin.PriceMinor)
 }
 
 // appendDays says for each day of the event whether the ticket came, or could have.
@@ -376,7 +384,7 @@ func rowSeq(rows [][]any) iter.Seq2[[]any, error] {
 
 // ListedName returns the name under which lists show an order: the buyer's, or else the reference that staff have given it.
 func (o *Order) ListedName() string {
-	if o.SaleKind.ByStaff() {
+	if o.SaleKind.ByStaff() || o.SaleKind == holdfast.SoldElsewhere {
 		return cmp.Or(o.Person.Name, o.Payment)
 	}
 	return o.Person.Name

@@ -24,6 +24,7 @@ var Kinds = []Kind{
 	{"tickets", "One row per ticket, with name, seat, category, price, fees, tax and payment reference", true},
 	{"orders", "One row per order, with name, amounts, refunds and payment reference", true},
 	{"guests", "Names and seats of all valid tickets, sorted by surname, for the door", true},
+	{"campaigns", "Orders, tickets and revenue for each campaign link, by its UTM parameters", false},
 }
 
 // Open returns the report of the given kind, or an error of kind holdfast.NotFound if Kinds has no such report. Buyers'
@@ -39,6 +40,12 @@ func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *view.Ev
 		return OrderTable(e, orders), nil
 	case "guests":
 		return GuestTable(e, orders), nil
+	case "campaigns":
+		if vault == nil {
+			return sheet.Table{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "master-keys-file",
+				Message: "campaigns are stored with the buyers' names, and need the master keys"}
+		}
+		return campaignTable(e, orders), nil
 	case "sales":
 		s, err := Sales(ctx, c, e.EventRef)
 		return salesTable(&s), err
@@ -72,6 +79,9 @@ func salesTable(s *view.Sales) sheet.Table {
 	add("phase", s.Phases...)
 	add("day", s.Days...)
 	add("total", s.Total)
+	if sold := s.Imported; sold != (view.Imported{}) {
+		rows = append(rows, appendMoney([]any{"imported", "sold elsewhere, not in the total", sold.Tickets, currency, nil, nil}, &s.Event, sold.AmountMinor))
+	}
 	for _, a := range Adjustments(&s.Figures) {
 		rows = append(rows, appendMoney([]any{"adjustment", a.Name, nil, currency, nil, nil}, &s.Event, a.Minor))
 	}

@@ -74,7 +74,7 @@ func StatementParts(s *organizer.Statement) (parts []StatementPart) {
 		parts = append(parts, w.dates(s))
 	}
 	parts = append(parts, w.boxOffice(&s.Statement), w.settlement(&s.Statement), w.addOns(&s.Statement), w.taxes(&s.Statement),
-		house(&s.Statement), holds(&s.Statement))
+		w.imported(s.Imported), house(&s.Statement), holds(&s.Statement))
 	return slices.DeleteFunc(parts, func(p StatementPart) bool { return len(p.Lines) == 0 })
 }
 
@@ -175,7 +175,7 @@ func (w statementWriter) settlement(s *view.Statement) StatementPart {
 			terms = append(terms, percentText(d.Bps)+" of the net box office")
 		}
 		if d.PerTicketMinor != 0 {
-			terms = append(terms, locale.English.Money(w.money(d.PerTicketMinor))+" per paid ticket")
+			terms = append(terms, locale.English.Money(w.money(d.PerTicketMinor))+" per paid ticket, after refunds")
 		}
 		if d.FixedMinor != 0 && len(terms) > 0 {
 			terms = append(terms, locale.English.Money(w.money(d.FixedMinor)))
@@ -184,6 +184,17 @@ func (w statementWriter) settlement(s *view.Statement) StatementPart {
 	}
 	if len(part.Lines) > 0 {
 		part.Lines = append(part.Lines, w.subtotal("To settle: net box office after deductions", s.SettleMinor))
+	}
+	return part
+}
+
+func (w statementWriter) imported(sold view.Imported) StatementPart {
+	part := StatementPart{Title: "Sold elsewhere, and not in the revenue", Columns: []string{"Quantity", "Amount"}}
+	if sold != (view.Imported{}) {
+		part.Lines = append(part.Lines, StatementLine{Text: "Imported tickets, with their add-ons", Cells: []any{sold.Tickets, w.money(sold.AmountMinor)}})
+	}
+	if sold.RefundedMinor != 0 {
+		part.Lines = append(part.Lines, w.amount("Refunded here, to be paid back outside holdfast", sold.RefundedMinor))
 	}
 	return part
 }
@@ -215,8 +226,11 @@ func house(s *view.Statement) StatementPart {
 	}
 	lines := []StatementLine{line("Capacity", s.Capacity), line("Blocked", s.Blocked), line("On hold", held), line("Paid", s.Paid),
 		line("Comps", s.Comps), line("Refunded", -s.Refunded), line("Exchanged", -s.Exchanged)}
+	if s.Imported.Tickets > 0 {
+		lines = append(lines, line("Imported", s.Imported.Tickets))
+	}
 	if s.Tickets != s.Valid {
-		lines = append(lines, line("Disputed, returned or cancelled", s.Valid-s.Tickets))
+		lines = append(lines, line("Disputed, suspended, returned or cancelled", s.Valid-s.Tickets))
 	}
 	lines = append(lines, StatementLine{Text: "Valid tickets", Cells: []any{s.Valid}, IsSubtotal: true}, line("Attendance", s.Attended))
 	return StatementPart{Title: "Tickets", Columns: []string{"Quantity"}, Lines: lines}

@@ -181,7 +181,7 @@ func extended(list reflect.Value, n int) reflect.Value {
 func distinguish(v reflect.Value, i int) {
 	switch {
 	case v.Kind() == reflect.String:
-		v.SetString(fmt.Sprint("n", i))
+		v.SetString(fmt.Sprint("name", i))
 	case v.Kind() == reflect.Array && v.Type().Elem().Kind() == reflect.Uint8:
 		binary.BigEndian.PutUint32(v.Bytes(), uint32(i))
 	case v.CanUint():

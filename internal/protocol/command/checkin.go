@@ -50,6 +50,8 @@ type UndoScan struct {
 type GiveOutTickets struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+	// ToTurnstiles stands for any codes of the event, whatever Order says. Only the audit log records it.
+	ToTurnstiles bool `cbor:"2,keyasint,omitzero"`
 }
 
 // appendScan encodes Result.Scan.

@@ -173,7 +173,7 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 		r.fail("mode", "mode %d", c.Mode)
 	case c.CaptureBeforeMs < 0 || c.CaptureBeforeMs > 0 && c.SaleKind != holdfast.SoldByPayment:
 		r.fail("capture_before", "%d ms with sale kind %d", c.CaptureBeforeMs, c.SaleKind)
-	case !c.SaleKind.Valid(), c.SaleKind == holdfast.SoldByExchange:
+	case !c.SaleKind.Valid(), c.SaleKind >= holdfast.SoldByExchange:
 		r.fail("as", "sale kind %d", c.SaleKind)
 	case c.InvoiceOpen && c.SaleKind != holdfast.SoldByInvoice:
 		r.fail("invoice_open", "a sale by %s has no invoice", c.SaleKind)

@@ -17,7 +17,7 @@ func TestTheGeneratorsSetEveryField(t *testing.T) {
 	set := map[reflect.Type][]bool{} // for each type: which fields a generator has set
 	missing := 0
 	// The tickets of a result are not sold yet, and its times are in UTC.
-	notEncoded := []string{"Ticket.Actions", "Ticket.Inside", "Ticket.Door", "Ticket.ScannedAt", "Ticket.Holder",
+	notEncoded := []string{"Ticket.Import", "Ticket.ExternalCode", "Ticket.Actions", "Ticket.Inside", "Ticket.Door", "Ticket.ScannedAt", "Ticket.Holder",
 		"Ticket.TransferredVersion", "Ticket.Days", "Ticket.DaysEntered", "Ticket.Ended", "Ticket.Continues", "Ticket.Original",
 		"Time.loc"}
 	var note func(reflect.Value)

@@ -77,7 +77,7 @@ func result(t *rapid.T) command.Result {
 	if maybe("has scan") {
 		r.Scan = &holdfast.Scan{ID: id16(t, "scan"), Door: "North", Author: "acme/ann@example.org",
 			OtherDoor: "South", Verdict: holdfast.ScanAlreadyIn,
-			Ticket: holdfast.TicketRef{Order: 1, Number: 2, Event: 4, Check: 5, Version: 6}, Seat: 7, Type: 8,
+			Ticket: holdfast.TicketRef{Order: 1, Number: 2, Event: 4, Check: 5, Version: 6}, Seat: 7, Type: 8, Tier: 3,
 			At: holdfast.WallTime(9), OtherAt: holdfast.WallTime(10), Out: maybe("out"), Offline: maybe("offline"),
 			Undone: maybe("undone"), Conflict: maybe("conflict"), Known: maybe("known"), Earlier: maybe("earlier"),
 			GivenUp: maybe("given up"), InvoiceOpen: maybe("invoice open")}

@@ -35,6 +35,8 @@ func (c *RecallTicket) hold() holdfast.HoldID           { return c.Order.Hold() 
 func (c *GiveOutTickets) hold() holdfast.HoldID         { return c.Order.Hold() }
 func (c *CorrectPerson) hold() holdfast.HoldID          { return c.Order.Hold() }
 func (c *AddNote) hold() holdfast.HoldID                { return c.Order.Hold() }
+func (c *ImportOrder) hold() holdfast.HoldID            { return c.Order.Hold() }
+func (c *WithdrawConsent) hold() holdfast.HoldID        { return c.Order.Hold() }
 func (c *RemoveNote) hold() holdfast.HoldID             { return c.Order.Hold() }
 func (c *ReturnTicket) hold() holdfast.HoldID           { return c.Order.Hold() }
 func (c *WithdrawReturn) hold() holdfast.HoldID         { return c.Order.Hold() }

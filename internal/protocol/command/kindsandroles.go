@@ -44,6 +44,10 @@ var table = [256]row{
 	115: define[ResendPaymentLink]("resend_payment_link", owners|role.BoxOffice, audited|keyed),
 	116: define[CancelPaymentLink]("cancel_payment_link", owners|role.BoxOffice, audited|keyed),
 
+	19: define[ImportOrder]("import_order", owners, long),
+	20: define[UpdateImport]("update_import", owners, 0),
+	21: define[AddToCodePool]("add_to_code_pool", owners, long),
+
 	16: define[PutEvent]("put_event", owners, long|audited),
 	97: define[PutShow]("put_show", owners, long|audited),
 	17: define[SetSale]("set_sale", owners, priority|audited|keyed),
@@ -114,6 +118,8 @@ var table = [256]row{
 	78: define[PutPerson]("put_person", frontends, priority|preparatory),
 	92: define[CorrectPerson]("correct_person", owners|role.BoxOffice|role.Support, long|audited|keyed),
 	79: define[ErasePerson]("erase_person", paymentFrontends|owners, audited),
+
+	22: define[WithdrawConsent]("withdraw_consent", sellers|role.Support, audited),
 
 	103: define[AddNote]("add_note", owners|role.BoxOffice|role.Support, long|audited|keyed),
 	104: define[RemoveNote]("remove_note", owners|role.BoxOffice|role.Support, audited),

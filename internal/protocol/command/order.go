@@ -126,3 +126,12 @@ func (c *Refund) IsManual() bool { return c.ManualReference != "" || c.Method !=
 func validMethod(method holdfast.PaymentMethod) error {
 	return inRange("by", method, 0, holdfast.ByBankTransfer)
 }
+
+// WithdrawConsent records that the buyer of an order's purchase wants no marketing. The shard cannot read whether they had agreed.
+// Repeating it changes nothing.
+type WithdrawConsent struct {
+	Header `cbor:"-"`
+	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+}
+
+func (*WithdrawConsent) Validate() error { return nil }

@@ -83,6 +83,7 @@ var (
 	HolderLink         = define("holder link")
 	OfferLink          = define("offer link")
 	PaymentLink        = define("payment link")
+	UnsubscribeLink    = define("unsubscribe link")
 	BounceToken        = define("bounce token")
 )
 

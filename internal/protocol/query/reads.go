@@ -112,7 +112,15 @@ var (
 		FromView|Paged)
 	Scans      = define[ScansRequest, ScanPage]("scans", trusted|role.AnyUser, FromView)
 	Attendance = define[None, holdfast.Attendance]("attendance", trusted|role.AnyUser, FromView)
+
+	// ExternalCode answers with the zero value if no date of the show has a ticket with such a code.
+	ExternalCode    = define[ExternalCodeRequest, holdfast.TicketRef]("external_code", trusted|role.AnyUser, 0)
+	ExternalTickets = define[None, []holdfast.ExternalTicket]("external_tickets", trusted, FromView|Paged|NeverStale)
+	CodePool        = define[None, holdfast.CodePool]("code_pool", trusted|role.Owner, FromView|Paced)
 )
+
+// ExternalCodeRequest has the texts that one barcode may stand for, the likeliest first.
+type ExternalCodeRequest struct{ Readings []string }
 
 // Buyers' personal data, encrypted.
 var (

@@ -169,6 +169,9 @@ func AbandonedHolds(
 		if max < 0 {
 			continue
 		}
+		if at, isImported := hold.Order().ImportedAt(); isImported && time.Since(at) < sweepEvery {
+			continue // its key is stored before its order
+		}
 		if hold.IsTransfer() {
 			ended, err := transferHasEnded(ctx, c, event, holdfast.TransferID(hold), orderOfTransfer[hold])
 			if err != nil {

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -32,6 +33,8 @@ type Person struct {
 	Language string
 	Answers  Answers
 	Billing  Billing
+	Campaign Campaign
+	Consent  Consent
 	// TicketVersionMin is set when Email is corrected. The order's ticket version must then be raised to at least this
 	// value, which revokes the ticket links that were sent to the old address. Until then, those links still work.
 	TicketVersionMin uint16
@@ -148,18 +151,23 @@ const (
 	plaintextVersion = 3
 	padBytes         = 128
 
-	plaintextBytesMax = 1 + 2 + 2*8 + 2*email.BytesMax + 4*nameBytesMax + languageBytesMax + answersBytesMax + padBytes
+	plaintextBytesMax = 1 + 2 + 2*11 + 2*email.BytesMax + 4*nameBytesMax + languageBytesMax + answersBytesMax +
+		campaignBytesMax + wordingBytesMax + 20 + padBytes
 )
 
-// texts lists the stored texts in their order. email and previousEmail stand for the addresses.
-func (p *Person) texts(mail, previousEmail *string) []*string {
+// texts lists the stored texts in their order. The arguments stand for the fields that are no texts.
+func (p *Person) texts(mail, previousEmail, consentTime *string) []*string {
 	return []*string{mail, &p.Name, &p.Language, &p.Answers.packed, previousEmail,
-		&p.Billing.Name, &p.Billing.Address, &p.Billing.TaxID}
+		&p.Billing.Name, &p.Billing.Address, &p.Billing.TaxID, &p.Campaign.query, &p.Consent.Wording, consentTime}
 }
 
 func (p Person) pack() []byte {
 	b := binary.LittleEndian.AppendUint16([]byte{plaintextVersion}, p.TicketVersionMin)
-	for _, text := range p.texts(new(p.Email.String()), new(p.PreviousEmail.String())) {
+	consentTime := ""
+	if p.Consent.AtMs != 0 {
+		consentTime = strconv.FormatInt(p.Consent.AtMs, 10)
+	}
+	for _, text := range p.texts(new(p.Email.String()), new(p.PreviousEmail.String()), &consentTime) {
 		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(*text))), *text...)
 	}
 	size := padBytes
@@ -179,8 +187,11 @@ func unpack(b []byte) (p Person, err error) {
 	}
 	p.TicketVersionMin = binary.LittleEndian.Uint16(b[1:])
 	b = b[3:]
-	var mail, previousEmail string
-	for _, text := range p.texts(&mail, &previousEmail) {
+	var mail, previousEmail, consentTime string
+	for _, text := range p.texts(&mail, &previousEmail, &consentTime) {
+		if len(b) < 2 && (text == &p.Campaign.query || text == &p.Consent.Wording || text == &consentTime) {
+			break // v0.1.0-rc.1 has only padding here, which may be too short
+		}
 		if len(b) < 2 {
 			return Person{}, errMalformed
 		}
@@ -196,6 +207,7 @@ func unpack(b []byte) (p Person, err error) {
 	}
 	// An address that was stored under other rules counts as none. The order must stay usable, and staff can correct it.
 	p.Email, _ = email.Parse(mail)
+	p.Consent.AtMs, _ = strconv.ParseInt(consentTime, 10, 64)
 	p.PreviousEmail, _ = email.Parse(previousEmail)
 	return p, nil
 }

@@ -329,6 +329,8 @@ func (v *Vault) ChangeEmail(
 	p.Language = old.Language
 	p.Answers = old.Answers
 	p.Billing = old.Billing
+	p.Campaign = old.Campaign
+	p.Consent = old.Consent
 	p.PreviousEmail = old.Email
 	if old.Email == p.Email {
 		p.PreviousEmail = old.PreviousEmail // a retry

@@ -11,6 +11,8 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"os/exec"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -29,6 +31,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
@@ -168,24 +171,44 @@ func (v *venue) openScanner(door, host string) *scanner {
 	return s
 }
 
-// film holds a code before the fake camera. Chromium reads the file, one frame in the format Y4M, when the camera starts.
+// film holds a QR code before the fake camera.
 func (s *scanner) film(code string) {
 	s.t.Helper()
-	const (
-		width  = 640
-		height = 480
-		module = 6
-	)
 	drawn, err := qr.Encode(code, qr.M)
 	must(s.t, err)
+	s.filmModules(image.Pt(drawn.Size, drawn.Size), image.Pt(6, 6), drawn.Black)
+}
+
+// filmBarcode holds a code before the fake camera, as zint draws it in one of its symbologies.
+func (s *scanner) filmBarcode(symbology, code string) {
+	s.t.Helper()
+	dump, err := exec.Command("zint", "--dump", "--barcode", symbology, "--data", code).Output()
+	must(s.t, err)
+	rows := strings.Fields(strings.ReplaceAll(string(dump), " ", "")) // a hexadecimal digit is four modules
+	module := image.Pt(6, 6)
+	if len(rows) == 1 {
+		module = image.Pt(3, 120)
+	} else if symbology == "PDF417" {
+		module = image.Pt(3, 9)
+	}
+	s.filmModules(image.Pt(4*len(rows[0]), len(rows)), module, func(x, y int) bool {
+		digit, _ := strconv.ParseUint(rows[y][x/4:x/4+1], 16, 4)
+		return digit&(8>>(x%4)) != 0
+	})
+}
+
+// filmModules shows size modules of so many pixels each. Chromium reads the file, one frame in the format Y4M, when the camera starts.
+func (s *scanner) filmModules(size, module image.Point, isBlack func(x, y int) bool) {
+	s.t.Helper()
+	const width, height, quietZone = 640, 480, 36
+	symbol := image.Rect(0, 0, size.X*module.X, size.Y*module.Y)
 	frame := []byte(fmt.Sprintf("YUV4MPEG2 W%d H%d F5:1 Ip A1:1 C420jpeg\nFRAME\n", width, height))
 	for i := range width * height {
-		x := i%width - width/2 + drawn.Size*module/2
-		y := i/width - height/2 + drawn.Size*module/2
-		switch margin := 4 * module; {
-		case min(x, y) < -margin || max(x, y) >= drawn.Size*module+margin:
+		at := image.Pt(i%width-width/2, i/width-height/2).Add(symbol.Max.Div(2))
+		switch {
+		case !at.In(symbol.Inset(-quietZone)):
 			frame = append(frame, 90)
-		case min(x, y) >= 0 && drawn.Black(x/module, y/module):
+		case at.In(symbol) && isBlack(at.X/module.X, at.Y/module.Y):
 			frame = append(frame, 30)
 		default:
 			frame = append(frame, 225)
@@ -288,10 +311,10 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	s.do("stop the camera", click("#camera-stop"))
 	s.eval("undo", `void document.querySelector('#recent button').click()`)
 	s.untilText("the undo is sent", "#inside", "0 of 5 inside")
-	s.hears("*Refunded*Already in*Checked in at North*Undone. Stalls centre, row B, seat 4. *")
+	s.hears("*Refunded*Already in*Checked in at North*Undone. *Stalls centre, row B, seat 4. *")
 	s.press(codes[0], french)
 	s.says("Welcome", "good")
-	s.hears("Welcome. Stalls centre, row B, seat 4. " + order.Code.String() + "-1")
+	s.hears("Welcome. Stalls · Stalls centre, row B, seat 4. " + order.Code.String() + "-1")
 	s.eval("scan out, with the focus in a field", `void(out.click(), text.focus())`)
 	s.press(codes[0], german)
 	s.says("Goodbye", "out")
@@ -372,4 +395,40 @@ func TestDoorsGoOnOfflineAndNameConflicts(t *testing.T) {
 	north.untilText("the dashboard counts", ".totals", "2 of 5 tickets")
 	north.check("door")
 	north.wellBehaved()
+}
+
+func TestImportedTicketsEnterOnceAlsoOffline(t *testing.T) {
+	v := newVenue(t)
+	codes := []string{"kw3Yb7x", "=A+z/9", "1234567", "f8e0e9c4-c0d5-4bc2-8822-f0a2dcca056a"}
+	order := &command.ImportOrder{Order: holdfast.NewImportedOrderID(v.event.ID, time.Now(), [16]byte{})}
+	for i, code := range codes {
+		order.Tickets = append(order.Tickets, command.ImportedTicket{Code: code, Seat: holdfast.SeatIndex(95 + i),
+			Import: holdfast.Import{ID: fmt.Sprint(i), State: holdfast.ImportValid}})
+	}
+	must(t, conn.Of(v.client).Send(t.Context(), v.event, order))
+	s := v.openScanner("North", "127.0.0.1")
+	// A US scanner on a German device with Caps Lock, while the search has the focus.
+	scan := func(keys string) {
+		s.forget()
+		s.eval("scan", `text.focus(), void `+"`"+`${`+strconv.Quote(keys)+`} Enter`+"`"+`.split(' ').forEach(code => text.dispatchEvent(new KeyboardEvent('keydown',
+			{key: code === 'Enter' ? code : '?', code: code.replace('^', ''), shiftKey: code[0] === '^', bubbles: true})))`)
+	}
+	scan("KeyK KeyW Digit3 ^KeyY KeyB Digit7 KeyX")
+	s.says("Welcome", "good", "row B, seat 4")
+
+	s.down.Store(true)
+	scan("Equal ^KeyA ^Equal KeyZ Slash Digit9")
+	s.says("Welcome", "good", "offline")
+	for code, verdict := range map[string][2]string{codes[0]: {"Already in", "warn"}, "01234567": {"Welcome", "good"},
+		codes[3] + "/c2lnbmF0dXJl/=": {"Welcome", "good"}, "7654321": {"Unknown ticket", "bad"}} {
+		s.film(code)
+		s.says(verdict[0], verdict[1])
+	}
+	s.down.Store(false)
+	s.until("the scans are sent", `network.textContent.startsWith('Online') && !network.textContent.includes('send')`)
+	attendance, err := conn.Ask(t.Context(), v.client, v.event, query.Attendance, query.None{})
+	must(t, err)
+	if attendance.Inside != 4 {
+		t.Errorf("%d guests are inside, want 4", attendance.Inside)
+	}
 }

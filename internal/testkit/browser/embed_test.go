@@ -96,7 +96,7 @@ func TestBuyOnAnotherSite(t *testing.T) {
 	frame.reserveInFrame(shop)
 	site.until("the timer stays in view", `document.querySelector('iframe').offsetHeight <= innerHeight`)
 	site.shoot("embed-2-checkout")
-	frame.pressWhenThere(`[value="pm_card_authenticationRequired"]`)
+	frame.pressWhenThere(`[value^="pm_card_authenticationRequired_"]`)
 	frame.payInFrame()
 
 	bank := site.attach("page", eval[string](frame, `document.querySelector('#checkout').dataset.sandbox`)+"/sandbox/")

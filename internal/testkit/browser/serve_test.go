@@ -89,7 +89,7 @@ func TestServeFromNothingToATicket(t *testing.T) {
 		chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"))
 	sees(buyer, "5-checkout", "Card number")
 	press(buyer, "#test-cases summary")
-	press(buyer, `[value="pm_card_authenticationRequired"]`)
+	press(buyer, `[value^="pm_card_authenticationRequired_"]`)
 	press(buyer, "#pay button.large")
 	buyer.until("the bank's page is under the shop's address",
 		fmt.Sprintf("location.href.startsWith(%q)", site+"/sandbox/"))

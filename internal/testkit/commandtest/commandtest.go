@@ -54,6 +54,9 @@ func Of(kind command.Kind, seed uint64) command.Command {
 		if entry, ok := c.(*command.EnterBallot); ok && len(entry.Person) > 0 { // a random id would not be that of an entry
 			entry.Entry = holdfast.NewBallotEntryID(entry.Event, time.Unix(7, 0), [6]byte{byte(random.Uint32())})
 		}
+		if order, ok := c.(*command.ImportOrder); ok {
+			order.Order = holdfast.NewImportedOrderID(order.Event, time.Unix(7, 0), order.Order)
+		}
 		if !kind.CanHaveKey() && !kind.IsPreparatory() {
 			c.Head().IdempotencyKey = holdfast.IdempotencyKey{}
 		}
@@ -114,6 +117,9 @@ func fill(v reflect.Value, random *rand.Rand, empty float64) {
 	case *holdfast.Traits:
 		fill(reflect.ValueOf((*[holdfast.GroupKindCount]holdfast.Trait)(p[:])).Elem(), random, empty)
 		p[holdfast.ConfirmedMailbox] = p[holdfast.Mailbox]
+		return
+	case *holdfast.Import:
+		*p = holdfast.Import{ID: fmt.Sprint("old:", random.IntN(9)), PriceMinor: random.Int64N(3), State: holdfast.ImportState(1 + random.IntN(4))}
 		return
 	case *holdfast.Currency:
 		*p = oneOf[holdfast.Currency](random, "eur", "jpy")

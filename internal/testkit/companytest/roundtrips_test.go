@@ -135,14 +135,15 @@ func (f *farSite) checkPages() {
 
 // slowerPages has the pages that can need more than three round trips, because each read names what the next one asks for.
 var slowerPages = map[string]int{
-	"/dashboard/":                          5, // session, list, events, sales by day, titles of past shows
-	"/dashboard/orders":                    4, // session, events with orders, their latest orders, keys
-	"/dashboard/events/*/review":           4, // session, groups, their members' ciphertexts, keys
-	"/dashboard/events/*/review/*":         4, // the same
-	"/dashboard/events/*/orders/*":         4, // only with a transferred ticket: session, purchase, its holder's ciphertext, key
-	"/dashboard/events/*/orders/*/tickets": 4, // session, buyer's ciphertext, key, the command that records the printout
-	"/dashboard/events/*/edit/codes":       4, // only for a draft or a show: name, event, the show's file, codes
-	"/dashboard/events/*/edit/file":        4, // the same: the event is read again with the owner's rights
+	"/dashboard/":                           5, // session, list, events, sales by day, titles of past shows
+	"/dashboard/orders":                     4, // session, events with orders, their latest orders, keys
+	"/dashboard/events/*/review":            4, // session, groups, their members' ciphertexts, keys
+	"/dashboard/events/*/review/*":          4, // the same
+	"/dashboard/events/*/orders/*":          4, // only with a transferred ticket: session, purchase, its holder's ciphertext, key
+	"/dashboard/events/*/orders/*/tickets":  4, // session, buyer's ciphertext, key, the command that records the printout
+	"/dashboard/events/*/orders/*/customer": 8, // the order and its buyer, the address's events, and in each its orders and their buyers
+	"/dashboard/events/*/edit/codes":        4, // only for a draft or a show: name, event, the show's file, codes
+	"/dashboard/events/*/edit/file":         4, // the same: the event is read again with the owner's rights
 }
 
 var variablePart = regexp.MustCompile(`(/o|/events|/orders|/review)/[^/]+`)

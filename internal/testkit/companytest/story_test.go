@@ -183,6 +183,10 @@ func (t *transcript) readTheYear() {
 	call(t.club, organizer.ExportStatement, organizer.StatementExport{StatementRequest: organizer.StatementRequest{EventRef: ref(t.SoldOut.Name)},
 		Format: "csv"})
 	call(t.club, organizer.ListAllocations, ref(t.SoldOut.Name))
+	call(t.club, organizer.ImportTickets, organizer.ImportRequest{EventRef: ref(t.SoldOut.Name), DryRun: true,
+		Data: []byte("code,seat\nold-code,Roof/1/1")})
+	call(t.club, organizer.GetCodePool, ref(t.SoldOut.Name))
+	call(t.club, organizer.ExportMailingList, organizer.MailingListRequest{Format: "csv"})
 	call(t.auditor, organizer.GetLedger, organizer.LedgerRequest{Period: "2027-02"})
 	for _, owner := range []staff{t.owner, t.promoter} {
 		call(owner, organizer.ExportLedger,

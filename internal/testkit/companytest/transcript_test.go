@@ -465,15 +465,20 @@ func (t *transcript) atBank(ref string, act sandbox.Act, arguments sandbox.ActAr
 // notInTranscript says why the transcript lacks something.
 var notInTranscript = map[string]string{
 	"operation getRehearsalReport": "a report needs a crowd, and has measured times",
-	"request openAPI":              "it is openapi.yaml",
-	"request stream":               "it never ends",
-	"request beginDeviceLogin":     "it needs a provider of OpenID Connect",
-	"request finishDeviceLogin":    "it needs a provider of OpenID Connect",
+	"operation listTurnstileCodes": inImportTests, "operation exportTurnstileCodes": inImportTests, "operation addToCodePool": inImportTests,
+	"operation importScans": inImportTests, "operation getCustomer": inImportTests, "operation withdrawConsent": inImportTests,
+
+	"request openAPI":           "it is openapi.yaml",
+	"request stream":            "it never ends",
+	"request beginDeviceLogin":  "it needs a provider of OpenID Connect",
+	"request finishDeviceLogin": "it needs a provider of OpenID Connect",
 
 	"email captured": onlyWebhook, "email refund_granted": onlyWebhook,
 	"email details_changed": onlyWebhook, "email erased": onlyWebhook,
 	"email dispute_inquiry": onlyWebhook, "email payment_corrected": onlyWebhook, "email add_ons_bought": onlyWebhook,
 }
+
+const inImportTests = "the company has no turnstiles and no mailing list; see import_test.go of checkouthttp"
 
 const onlyWebhook = "only webhooks get it"
 

@@ -205,6 +205,9 @@ func (tr *trial) tryCommand(kind command.Kind) {
 		}
 		naming := func(t *tenant) command.Command {
 			tr.aimAt(t, kind.String(), kind.Roles(), cmd)
+			if order, ok := cmd.(*command.ImportOrder); ok { // it names a new order
+				order.Order = holdfast.NewImportedOrderID(order.Order.Hold().Event(), time.Unix(7, 0), order.Order)
+			}
 			if hold, ok := cmd.(*command.StaffHold); ok { // it names either a hold or an order
 				hold.Change = command.OrderChange{}
 			}

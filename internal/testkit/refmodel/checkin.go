@@ -147,7 +147,7 @@ func (m *model) wasValid(e *modelEvent, s *modelScan) bool {
 	if len(e.orderOf(s.ticket).order.entries) > holdfast.HistoryMax {
 		return false
 	}
-	then := pastTicket{valid: true} // a door's clock may be so slow that it is before the sale
+	then := pastTicket{valid: !s.ticket.cameSuspended} // a door's clock may be so slow that it is before the sale
 	for _, past := range s.ticket.past {
 		if past.fromMs <= atMs {
 			then = past
@@ -281,7 +281,7 @@ func (e *modelEvent) scanAnswer(id holdfast.ScanID) *holdfast.Scan {
 		return nil
 	}
 	h := e.orderOf(e.scanByID(id).ticket)
-	v.InvoiceOpen = h != nil && h.order.invoiceDue() > 0
+	v.InvoiceOpen = h != nil && (h.order.invoiceDue() > 0 || e.scanByID(id).ticket.Import.State == holdfast.ImportDue)
 	return v
 }
 

@@ -67,6 +67,7 @@ type modelEvent struct {
 	lostPerformers []string                            // buyers were told that they do not perform
 	toTell         map[holdfast.NotificationReason]int // how many of the first orders are still to be notified
 	deductions     []holdfast.Deduction
+	pool           []string          // unused external codes
 	mostAllocated  map[string]uint32 // since the event was published, by the allocation's id
 	cancelText     string
 	cancelledMs    int64
@@ -215,13 +216,8 @@ func (m *model) block(e *modelEvent, c *command.Block) holdfast.Outcome {
 	if !e.hasUnits(c.Seats) {
 		return holdfast.SelectionInvalid
 	}
-	for _, r := range e.spec.Removed { // as many seats as are removed must stay blocked
-		staysBlocked := func(u holdfast.SeatIndex) bool {
-			return e.units[u].state == holdfast.Blocked && !slices.Contains(c.Seats, u)
-		}
-		if c.Unblock && len(filter(e.row(int(r.Section), int(r.Row)), staysBlocked)) < int(r.Units) {
-			return holdfast.SelectionInvalid
-		}
+	if c.Unblock && !e.mayUnblock(c.Seats) {
+		return holdfast.SelectionInvalid
 	}
 	if !c.Unblock && e.isSealed() {
 		return holdfast.SeatingPlanSealed
@@ -355,4 +351,17 @@ func (e *modelEvent) setUnits(units []holdfast.SeatIndex, h *modelHold, state ho
 // takenOf filters the given seats, and returns those that belong to a hold or order.
 func (e *modelEvent) takenOf(units []holdfast.SeatIndex) []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(units), func(u holdfast.SeatIndex) bool { return e.units[u].hold == nil })
+}
+
+// mayUnblock reports whether as many seats as are removed would stay blocked.
+func (e *modelEvent) mayUnblock(seats []holdfast.SeatIndex) bool {
+	staysBlocked := func(u holdfast.SeatIndex) bool {
+		return e.units[u].state == holdfast.Blocked && !slices.Contains(seats, u)
+	}
+	for _, r := range e.spec.Removed {
+		if count := len(filter(e.row(int(r.Section), int(r.Row)), staysBlocked)); count < int(r.Units) {
+			return false
+		}
+	}
+	return true
 }

@@ -115,6 +115,10 @@ var generators = []generator{
 	{command.KindFor[command.UndoScan](), "orders", 1, (*driver).undoScan},
 	{command.KindFor[command.CorrectPerson](), "orders", 1, (*driver).correctPerson},
 	{command.KindFor[command.AddNote](), "orders", 1, (*driver).addNote},
+	{command.KindFor[command.ImportOrder](), "orders", 3, (*driver).importOrder},
+	{command.KindFor[command.UpdateImport](), "orders", 3, (*driver).updateImport},
+	{command.KindFor[command.AddToCodePool](), "orders", 1, (*driver).addToCodePool},
+	{command.KindFor[command.WithdrawConsent](), "orders", 1, (*driver).withdrawConsent},
 	{command.KindFor[command.RemoveNote](), "orders", 1, (*driver).removeNote},
 	{command.KindFor[command.ErasePerson](), "orders", 1, (*driver).erasePerson},
 

@@ -85,6 +85,9 @@ func (m *model) rememberEmail(x *modelEffect, kind holdfast.HistoryKind) {
 
 // giveOutTickets remembers the same tickets and author only once in an hour.
 func (m *model) giveOutTickets(e *modelEvent, c *command.GiveOutTickets) holdfast.Outcome {
+	if c.ToTurnstiles {
+		return holdfast.OK
+	}
 	h := m.findOrder(e, c.Order)
 	if h == nil {
 		return holdfast.OrderUnknown

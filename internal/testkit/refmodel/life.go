@@ -246,6 +246,7 @@ func (m *model) cancelEvent(e *modelEvent, c *command.CancelEvent) holdfast.Outc
 		m.takeBackOffers(date)
 		date.spec.Status = eventspec.StatusCancelled
 		date.cancelText = c.Text
+		date.deductions = nil
 		date.cancelledMs = m.wallMs
 		date.saleAtEnd = holdfast.SaleClosed
 		m.endSale(date, holdfast.HoldReleased)

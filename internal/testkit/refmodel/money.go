@@ -89,7 +89,9 @@ func needsStaff(funds []modelFund) bool {
 	return slices.ContainsFunc(funds, func(f modelFund) bool { return f.payer.order.payment == nil })
 }
 
-func (h *modelHold) refundsOnline() bool { return h.order.invoiceDue() == 0 && !needsStaff(h.funds()) }
+func (h *modelHold) refundsOnline() bool {
+	return h.order.kind != holdfast.SoldElsewhere && h.order.invoiceDue() == 0 && !needsStaff(h.funds())
+}
 
 func (h *modelHold) isSuspended() bool {
 	return h.order.payment.suspends() ||

@@ -66,6 +66,10 @@ type modelTicket struct {
 	past     []pastTicket // what it was at the end of each earlier millisecond in which it changed
 
 	exchanged bool
+
+	cameSuspended bool // it was so at the end of the millisecond of its import
+	codes         []holdfast.ExternalCode
+	importedSeat  holdfast.SeatIndex
 }
 
 func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
@@ -80,7 +84,7 @@ func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
 		return holdfast.TicketReturned
 	case h.isSuspended():
 		return holdfast.TicketDisputed
-	case o.state == holdfast.OrderUnpaid || o.state == holdfast.OrderCancelled:
+	case o.state == holdfast.OrderUnpaid || o.state == holdfast.OrderCancelled, t.Import.State == holdfast.ImportSuspended:
 		return holdfast.TicketUnpaid
 	}
 	return holdfast.TicketValid

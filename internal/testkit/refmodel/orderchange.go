@@ -75,7 +75,7 @@ func (h *modelHold) mayGiveUp(tickets []*modelTicket) holdfast.Outcome {
 		}
 	}
 	if len(h.linked()) == h.event.shard.limits.LinksPerOrderMax ||
-		slices.ContainsFunc(tickets, func(t *modelTicket) bool { return !t.Holder.IsZero() }) {
+		slices.ContainsFunc(tickets, func(t *modelTicket) bool { return !t.Holder.IsZero() || t.Import.ID != "" }) {
 		return holdfast.ChangeNotAllowed
 	}
 	return holdfast.OK

@@ -313,6 +313,9 @@ func (m *model) notifyBuyer(h *modelHold, message modelEffect) {
 
 // callWebhook tells only the organizer of a change, if the shard knows of a webhook. h may be nil.
 func (m *model) callWebhook(h *modelHold, message modelEffect) {
+	if h != nil {
+		h.takePoolCodes(false)
+	}
 	if entry, isListed := historyOfTopic[message.reason]; isListed {
 		m.rememberMessage(h, entry, &message)
 	}

@@ -41,6 +41,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed networks", func(t *testing.T) { directedNetworks(newDice(t, 0), reached) })
 	t.Run("directed ballot with a tout", func(t *testing.T) { directedBallotWithTout(newDice(t, 0), reached) })
 	t.Run("directed share", func(t *testing.T) { directedShare(newDice(t, 0), reached) })
+	t.Run("directed imports", func(t *testing.T) { directedImports(newDice(t, 0), reached) })
 	t.Run("rushes", func(t *testing.T) { playRushes(t, reached) })
 	results, isComplete := playSeeds(t, runs, randomRun)
 	for _, result := range results {
@@ -118,7 +119,7 @@ func playSeeds[Result any](t *testing.T, runs int, run func(*dice) Result) (resu
 }
 
 // rareSeeds reach the outcomes and the irregularOrders that the first runs miss. With -v the test names them.
-var rareSeeds = []int{31, 37, 45, 72, 73, 215}
+var rareSeeds = []int{31, 33, 45, 55, 72, 73}
 
 var keepGoing = flag.Bool("keep-going", false, "go on with the next seed after a random run has failed")
 

@@ -20,6 +20,8 @@ type modelPurchase struct {
 	emailRound  uint16
 	emailFailed bool
 
+	consentWithdrawnMs int64
+
 	traits     holdfast.Traits // with the first card
 	otherCards []holdfast.Trait
 

@@ -63,9 +63,9 @@ func (r *reader) compareDoorList(e *modelEvent) {
 			ref := holdfast.TicketRef{Order: h.shortCode(), Number: t.Number, Event: e.id, Check: h.id.Order().Check(),
 				Version: t.Version}
 			want = append(want, holdfast.DoorTicket{Ref: ref, Seat: t.Seat, Type: t.Type, AddOn: t.AddOn,
-				Tier: e.units[t.Seat].tier, Days: t.Days, Status: h.statusOf(t),
+				Tier: e.units[t.Seat].tier, SoldTier: t.Tier, Days: t.Days, Status: h.statusOf(t),
 				TransferredVersion: t.TransferredVersion,
-				InvoiceOpen:        hasOpenInvoice(h), Inside: t.Inside, Door: t.Door, ScannedAt: t.ScannedAt})
+				InvoiceOpen:        hasOpenInvoice(h) || t.Import.State == holdfast.ImportDue, Inside: t.Inside, Door: t.Door, ScannedAt: t.ScannedAt})
 		}
 	}
 	wantAnswer(r, e.id, query.DoorList, query.None{}, want)

@@ -101,7 +101,7 @@ func (r *reader) compareStatement(e *modelEvent) {
 	paying := int64(0)
 	for _, h := range e.orders {
 		o := h.order
-		for _, t := range filter(o.tickets, func(t *modelTicket) bool { return o.fateOf(t.Number) != 0 }) {
+		for _, t := range filter(o.tickets, func(t *modelTicket) bool { return o.fateOf(t.Number) != 0 && t.Import.ID == "" }) {
 			line := view.PriceLine{Tier: e.spec.Tiers[t.Tier].Name}
 			if !t.AddOn && len(e.spec.Prices.Types) > 0 {
 				line.PriceType = e.spec.Prices.Types[t.Type].Name
@@ -138,6 +138,8 @@ func (r *reader) compareStatement(e *modelEvent) {
 		s.Valid += count(guests, func(t *modelTicket) bool { return h.statusOf(t) == holdfast.TicketValid })
 		s.Attended += count(guests, (*modelTicket).isUsed)
 	}
+	s.Imported = importedIn(e)
+	s.Tickets += s.Imported.Tickets
 	all.RefundsMinor = all.GrossMinor - all.GrossSalesMinor - all.ExchangesMinor - all.ChargebacksMinor
 	all.NetMinor = all.GrossMinor + all.BookingFeesMinor + all.TaxMinor
 	s.RevenueMinor = all.GrossMinor

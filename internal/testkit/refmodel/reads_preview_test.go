@@ -53,6 +53,9 @@ func (m *model) refundView(parts []refundTerms) (v holdfast.RefundPreview) {
 		}
 		v.Orders = append(v.Orders, part)
 		v.AmountMinor += gets
+		for _, t := range terms.tickets {
+			v.ImportedMinor += t.Import.PriceMinor
+		}
 		v.KeptMinor += max(after.order.kept.sum()-h.order.kept.sum(), 0)
 		for _, f := range firstOf(h.funds(), max(gets-h.order.invoiceDue(), 0), terms.how) {
 			funds = append(funds, f)

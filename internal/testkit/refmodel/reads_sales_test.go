@@ -182,8 +182,9 @@ var timelineStepsMs = []int64{1000, 5000, 15_000, 30_000, minuteMs, 5 * minuteMs
 	60 * minuteMs, 180 * minuteMs}
 
 func (m *model) addTimelines(e *modelEvent, f *view.Figures) {
+	orders := filter(e.orders, func(h *modelHold) bool { return h.order.kind != holdfast.SoldElsewhere })
 	soldBetween := func(fromMs, untilMs int64) (seats int) {
-		for _, h := range e.orders {
+		for _, h := range orders {
 			if fromMs <= h.order.soldMs && h.order.soldMs < untilMs {
 				seats += len(e.withoutAddOns(h.units))
 			}
@@ -199,6 +200,8 @@ func (m *model) addTimelines(e *modelEvent, f *view.Figures) {
 	}
 	f.SoldLastMinute = soldBetween(m.wallMs-minuteMs+1, m.wallMs+1)
 	f.LastHour = series(m.wallMs-m.wallMs%minuteMs-59*minuteMs, minuteMs, m.wallMs)
+	f.Imported = importedIn(e)
+	orders = e.orders // the whole timeline has imports too
 	if len(e.orders) == 0 {
 		return
 	}

@@ -48,6 +48,9 @@ var reportTwins = map[*query.Row]eventTwin{
 
 	query.Order.Row:             (*reader).compareOrder,
 	query.Purchase.Row:          (*reader).comparePurchase,
+	query.ExternalCode.Row:      (*reader).compareExternalCode,
+	query.ExternalTickets.Row:   (*reader).compareExternalTickets,
+	query.CodePool.Row:          (*reader).compareCodePool,
 	query.OrderByCode.Row:       (*reader).compareOrderByCode,
 	query.OrderPosition.Row:     (*reader).compareOrderPosition,
 	query.OrderHistory.Row:      (*reader).compareOrderHistories,

@@ -17,7 +17,8 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 	case *command.HashState:
 		m.hashRequested = true
 	case *command.PutEvent, *command.SetSale, *command.PublishEvent, *command.PostponeEvent, *command.ChangeVenue,
-		*command.CancelEvent, *command.EmailHolders, *command.DeleteEvent, *command.Allocate, *command.PutDeduction:
+		*command.CancelEvent, *command.EmailHolders, *command.DeleteEvent, *command.Allocate, *command.PutDeduction,
+		*command.ImportOrder, *command.UpdateImport, *command.AddToCodePool:
 		if e != nil {
 			r.Event = e.id
 			r.Shard = m.shard

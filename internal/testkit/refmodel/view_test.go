@@ -182,6 +182,7 @@ func (m *model) codeView(e *modelEvent, code holdfast.AccessCode) holdfast.Code 
 func ticketViews(tickets []*modelTicket) (views []holdfast.Ticket) {
 	for _, t := range tickets {
 		views = append(views, t.Ticket)
+		views[len(views)-1].ExternalCode = t.currentCode()
 	}
 	return views
 }
@@ -223,7 +224,14 @@ func (m *model) orderView(h *modelHold) holdfast.Order {
 	for i, t := range o.tickets {
 		v.Tickets[i].Status = h.statusOf(t)
 		v.Tickets[i].Ended = !slices.Contains(o.openTickets(), t)
+		if len(t.codes) > 0 && v.ExternalCodes == nil {
+			v.ExternalCodes = map[holdfast.TicketNumber][]holdfast.ExternalCode{}
+		}
+		if len(t.codes) > 0 {
+			v.ExternalCodes[t.Number] = t.codes
+		}
 	}
+	v.ConsentWithdrawnAt = holdfast.WallTime(o.consentWithdrawnMs)
 	for _, x := range o.transfers {
 		v.Transfers = append(v.Transfers, *x)
 	}

@@ -106,7 +106,8 @@ func (b *Bank) DirectPayments() *checkout.DirectPayments {
 	})
 	b.shared = checkout.NewDirectPayments(c, b.Provider, w,
 		checkout.ProviderInfo{Name: "sandbox", PublishableKey: "pk_test_x",
-			SandboxURL: "http://bank", Methods: b.Methods})
+			SandboxURL: "http://bank", Methods: b.Methods,
+			TestCards: []checkout.TestCard{{ID: "pm_card_visa", Number: "4242 4242 4242 4242", Text: "The payment succeeds"}}})
 	return b.shared
 }
 

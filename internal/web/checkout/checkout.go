@@ -78,6 +78,9 @@ type BuyerDetails struct {
 	Name, PromoCode, Language string
 	Answers                   map[string]string // answers to the organizer's questions, keyed by AnswerKey
 	Billing                   person.Billing
+	Campaign                  person.Campaign
+	// Translate returns the label of a question as the buyer has read it. It may be nil if there are no answers.
+	Translate func(string) string
 
 	// Seats and TotalMinor are what the buyer was shown. If one is set and the hold now has another, Begin returns
 	// ErrHoldChanged. The total may be lower because of PromoCode.

@@ -128,7 +128,7 @@ func checkAnswer(q *eventspec.Question, field, value string) (clean string, err 
 		err = apierror.InvalidInput(field, "answer_invalid",
 			"this answer is too long, or contains unsupported characters")
 	case value == "" && !q.Required:
-	case q.Kind == eventspec.AskConsent && value != person.Yes:
+	case q.Kind.IsCheckbox() && value != person.Yes:
 		err = apierror.InvalidInput(field, "consent_missing", "please tick this box to continue")
 	case value == "", q.ID == eventspec.HolderQuestionID && !person.IsLegibleName(value):
 		err = apierror.InvalidInput(field, "answer_missing", "please answer this question")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -98,6 +99,8 @@ func (s *Service) encryptDetails(
 		Language: details.Language,
 		Answers:  answers,
 		Billing:  details.Billing,
+		Campaign: details.Campaign,
+		Consent:  person.ConsentIn(answers, &e.Spec, details.Translate, time.Now()),
 	})
 	if err != nil {
 		return nil, err
@@ -106,8 +109,10 @@ func (s *Service) encryptDetails(
 	// have no details. (h.HasPerson is valid only if h.Quote is set.)
 	if h.Quote == nil || h.HasPerson {
 		stored, found, err := s.Vault.Lookup(ctx, person.StoreOf(s.Client), e.EventRef, h.ID)
-		if err == nil && found &&
-			stored == p {
+		if stored.Consent.Wording == p.Consent.Wording {
+			p.Consent = stored.Consent // with its time
+		}
+		if err == nil && found && stored == p {
 			return nil, nil
 		}
 	}

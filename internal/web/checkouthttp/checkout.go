@@ -1,6 +1,7 @@
 package checkouthttp
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"strings"
@@ -30,6 +31,8 @@ type CheckoutRequest struct {
 	// By the name of the question, for a ticket with the index of its seat: guest.17. A consent is yes.
 	Answers map[string]string  `json:"answers,omitempty"`
 	Billing *organizer.Billing `json:"billing,omitempty"` // asks for an invoice with this addressee
+	// The UTM parameters of the link by which the buyer came, as in a URL: utm_source=newsletter&utm_campaign=spring.
+	Campaign string `json:"campaign,omitempty"`
 	// The seats and the total that the buyer has seen. If the hold has others, as after a change in another tab, the answer is
 	// hold_changed. Only a promotion code may lower the total.
 	Seats      []holdfast.SeatIndex `json:"seats,omitempty"`
@@ -125,6 +128,8 @@ func (s *Service) beginPayment(r *server.Request, ref client.HoldRef, body *Chec
 	if err != nil {
 		return checkout.BeginResult{}, err
 	}
+	details.Campaign = cmp.Or(person.ParseCampaign(body.Campaign), r.Campaign())
+	details.Translate = func(label string) string { return r.LookUpBrand().Text(r.Language(), label) }
 	var signedIn traits.Address
 	if !hasLink(r) { // a payment link needs no sign-in
 		if signedIn, err = s.cfg.Queue.SignedInAs(r); err != nil {

@@ -1,6 +1,7 @@
 package checkouthttp_test
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"slices"
@@ -380,4 +381,24 @@ func TestABallotsWinnerPaysWithoutCookies(t *testing.T) {
 	withoutCookies(second).RequestCheckout(s.Frontend, hold, webtest.AnnsDetails).WantError(403, "hold_not_yours")
 	order := winner.Checkout(s.Frontend, hold, webtest.AnnsDetails).Order
 	winner.API(s.Frontend, "GET", "/api/v1/orders/"+order+"/tickets", nil).Want(200)
+}
+
+// The limit per person counts cards. So in test mode each buyer gets a card of their own, and keeps it.
+func TestEachTestBuyerHasTheirOwnCard(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees+"rules: {seats_per_hold: 2, seats_per_buyer: 2}\n")
+	buy := func(address, card string) (answer webtest.Response, ownCard string) {
+		b := webtest.NewBrowser(t)
+		h := b.API(s.Frontend, "POST", "/api/v1/events/first/holds", webtest.BestSeats(2)).Want(201).Hold()
+		c := b.Checkout(s.Frontend, h, checkouthttp.CheckoutRequest{Email: address, Name: "Ann"})
+		ownCard = b.Get(s.Frontend, "/e/first/checkout").Find(`name="payment_method" value="([^"]+)"`)
+		s.Bank.Pay(c.ClientSecret, cmp.Or(card, ownCard))
+		return b.Confirm(s.Frontend, h), ownCard
+	}
+	answer, annsCard := buy("ann@example.org", "")
+	answer.WantPayment("sold")
+	answer, _ = buy("ben@example.org", "")
+	answer.WantPayment("sold")
+	answer, _ = buy("cem@example.org", annsCard)
+	answer.WantText("limit")
 }

@@ -352,6 +352,13 @@ var accessTable = map[string]access{
 		signedIn: refused(404),
 		form:     noFields,
 	},
+	"GET /e/{event}/unsubscribe": everybody(refused(404)), // no credential but its own link opens it
+	"POST /e/{event}/unsubscribe": {
+		stranger: refused(403),
+		other:    refused(404),
+		signedIn: refused(404),
+		form:     noFields,
+	},
 	"GET /e/{event}/offer": everybody(own(200)),
 	"POST /e/{event}/offer": {
 		stranger: refused(403),

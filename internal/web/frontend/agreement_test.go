@@ -591,7 +591,8 @@ func (h *history) compareStatement(sum holdfast.Balance) {
 		}
 		var subtotal int64
 		for _, line := range part.Lines {
-			if minor := line.Cells[len(line.Cells)-1].(holdfast.Money).AmountMinor; !line.IsSubtotal {
+			minor := line.Cells[len(line.Cells)-1].(holdfast.Money).AmountMinor
+			if !line.IsSubtotal {
 				subtotal += minor
 			} else if minor != subtotal {
 				h.T.Errorf("%s is %d, and the lines above it add up to %d", line.Text, minor, subtotal)

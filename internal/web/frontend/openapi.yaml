@@ -856,7 +856,7 @@ components:
       properties:
         name: {type: string}
         label: {type: string}
-        type: {type: string, enum: [text, choice, consent]}
+        type: {type: string, enum: [text, choice, consent, marketing]}
         per_ticket: {type: boolean}
         required: {type: boolean}
         choices: {items: {type: string}, type: array}
@@ -1314,6 +1314,7 @@ components:
           type: object
           required: [name, address]
           description: asks for an invoice with this addressee
+        campaign: {type: string, description: 'The UTM parameters of the link by which the buyer came, as in a URL: utm_source=newsletter&utm_campaign=spring.'}
         seats: {items: {type: integer}, type: array, description: 'The seats and the total that the buyer has seen. If the hold has others, as after a change in another tab, the answer is hold_changed. Only a promotion code may lower the total.'}
         total_minor: {type: integer}
         challenge: {type: string, description: the challenge's value}

@@ -383,6 +383,28 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodeGroups"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/code-pool:
+    get:
+      operationId: getCodePool
+      summary: "Count the unused codes of the pool, and the tickets without one"
+      description: "It counts the codes of the pool, and the tickets that lack one. Roles: owner. Command: holdfast turnstile pool."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodePool"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: addToCodePool
+      summary: "Upload codes of a venue's turnstiles, for tickets to take"
+      description: "It gives an event codes that a venue's turnstiles know. Each valid ticket without an external code takes one and shows it instead of its signed code, for as long as they last. Tickets that were sold before are emailed again. Codes that a date of the show has or has had are skipped, so it is safe to repeat. Roles: owner. Command: holdfast turnstile add-codes."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CodePoolUpload"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodePool"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/codes:
     get:
       operationId: listCodes
@@ -638,6 +660,18 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/imports:
+    post:
+      operationId: importTickets
+      summary: "Import tickets that were sold elsewhere"
+      description: "It makes orders of tickets that another system has sold, and follows its later files: they add, change and cancel tickets by their ids. Tickets go to the dates of the event's show that begin at the times in the file, or else to the event. No money is booked. One call works for a few seconds: repeat the same request until Remaining is 0. It is always safe to repeat. Roles: owner. Command: holdfast order import."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ImportRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ImportResult"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/open:
     post:
       operationId: openSale
@@ -780,6 +814,18 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ChangeRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ChangePreview"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/customer:
+    get:
+      operationId: getCustomer
+      summary: "Show a buyer's purchases in all events, and their consent to marketing"
+      description: "It returns what the buyer of an order has bought from the organization under the same email address, in all events. Roles: owner, box-office, support, auditor. Command: holdfast order customer."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Customer"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/email:
@@ -1048,6 +1094,18 @@ paths:
         - {name: purchase, in: query, required: false, description: "also the tickets of the other orders of its purchase: exchanges and add-ons", schema: {type: boolean}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/unsubscribe:
+    post:
+      operationId: withdrawConsent
+      summary: "Withdraw a buyer's consent to marketing"
+      description: "It records that the buyer of an order wants no marketing, on all their orders. A later purchase can give a new consent. It is safe to repeat. Roles: owner, box-office, support. Command: holdfast order unsubscribe."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Customer"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/overview:
@@ -1453,6 +1511,18 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Scan"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/scans/import:
+    post:
+      operationId: importScans
+      summary: "Import the scans of a venue's turnstiles"
+      description: "It records the scans of a venue's turnstiles, as those of an offline door. A scan with the same code, time and direction counts once, so files may overlap. A line that cannot be read changes nothing. Roles: owner. Command: holdfast turnstile import-scans."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ScanUpload"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ScanImport"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/scans/{scan}/undo:
     post:
       operationId: undoScan
@@ -1498,6 +1568,32 @@ paths:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: dates, in: query, required: false, description: "all: every date of the show, as with a show's name that no date has", schema: {type: string}}
         - {name: format, in: query, required: false, description: "pdf, which is the default, xlsx or csv", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/turnstile-codes:
+    get:
+      operationId: listTurnstileCodes
+      summary: "List valid and revoked codes for a venue's turnstiles"
+      description: "It returns the valid and the revoked codes of the orders that have changed after a cursor, oldest change first. Without one it begins with all orders. Keep NextCursor, which is always set, for the next call. A later item overrules an earlier one with the same code. Limit counts orders. Whoever has a valid code can enter with it. Roles: owner. Command: holdfast turnstile list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/TurnstileCodeList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/turnstile-codes/export:
+    get:
+      operationId: exportTurnstileCodes
+      summary: "Download a whitelist or a blacklist for a venue's turnstiles"
+      description: "It downloads the valid or the revoked ones of all that ListTurnstileCodes returns after a cursor. The file has one code in each line, and nothing else: no heading, quotes or byte order mark. Its name ends in the next cursor and .txt. Roles: owner. Command: holdfast turnstile export."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: revoked, in: query, required: false, description: "the revoked codes instead of the valid ones", schema: {type: boolean}}
+        - {name: cursor, in: query, required: false, description: "only what has changed since the export that gave this cursor", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -1618,6 +1714,17 @@ paths:
         - {name: period, in: query, required: true, description: "a month such as 2027-03, or a year; in the time zone of each venue", schema: {type: string}}
         - {name: show, in: query, required: false, description: "only the dates of this show", schema: {type: string}}
         - {name: format, in: query, required: false, description: "csv, xlsx, table, or json with one object per line, which is the default", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/mailing-list:
+    get:
+      operationId: exportMailingList
+      summary: "Download all buyers who have agreed to marketing"
+      description: "It downloads each email address whose consent to marketing is not withdrawn, once. It has the time and the wording of the latest consent, and a link with which the buyer can withdraw it. It reads all orders of the events that have asked. Roles: owner. Command: holdfast report mailing-list."
+      parameters:
+        - {name: format, in: query, required: false, description: "csv, xlsx, or json, which is the default", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -2452,6 +2559,22 @@ components:
       type: object
       required: [items, has_more]
       description: CodeList is a page of access codes.
+    CodePool:
+      properties:
+        available: {type: integer, description: codes that no ticket has had}
+        waiting: {type: integer, description: waiting counts the valid tickets that have only a signed code.}
+        warnings: {items: {type: string}, type: array, description: about the file of an upload}
+      additionalProperties: false
+      type: object
+      required: [available, waiting]
+      description: CodePool describes an event's pool of codes.
+    CodePoolUpload:
+      properties:
+        data: {type: string, contentEncoding: base64, description: 'one code in each line, as exact text, without a heading'}
+      additionalProperties: false
+      type: object
+      required: [data]
+      description: CodePoolUpload has a file of codes.
     CodeRevocation:
       properties:
         codes: {items: {type: string}, type: array, description: 'the codes, or their ids'}
@@ -2471,6 +2594,16 @@ components:
       type: object
       required: [codes]
       description: CodesRequest has access codes of your choice, and their terms.
+    Consent:
+      properties:
+        at: {type: string, format: date-time}
+        wording: {type: string, description: 'of the box that the buyer has ticked, in their language'}
+        event: {type: string}
+        withdrawn_at: {type: string, format: date-time}
+      additionalProperties: false
+      type: object
+      required: [at, wording, event]
+      description: Consent is an opt-in to marketing.
     Count:
       properties:
         text: {type: string}
@@ -2510,6 +2643,35 @@ components:
       type: object
       required: [answered, dropped, turned_away, wait, join, hold, checkout, polls, polls_cached]
       description: CrowdResults is what simulated visitors have experienced.
+    Customer:
+      properties:
+        name: {type: string}
+        email: {type: string}
+        consent: {$ref: '#/components/schemas/Consent', description: consent is the latest that they have given to marketing; absent if none.}
+        spent: {items: {$ref: '#/components/schemas/Money'}, type: array, description: 'spent has what their orders have earned after refunds, in each currency. Imported orders have earned nothing.'}
+        orders: {items: {$ref: '#/components/schemas/CustomerOrder'}, type: array, description: 'orders has those of the newest events first: at most 1,000, and has_more says whether there are others.'}
+        has_more: {type: boolean}
+      additionalProperties: false
+      type: object
+      required: [name, email, spent, orders]
+      description: Customer is a buyer across events.
+    CustomerOrder:
+      properties:
+        event: {type: string}
+        title: {type: string}
+        date: {type: string, description: its start and place}
+        order: {type: string}
+        code: {type: string}
+        sold_at: {type: string, format: date-time}
+        status: {type: string}
+        tickets: {type: integer, description: 'valid ones, without add-ons'}
+        attended: {type: integer, description: tickets that were checked in}
+        amount: {$ref: '#/components/schemas/Money', description: 'amount is what it has earned after refunds or, if it is imported, what its tickets have cost elsewhere.'}
+        imported: {type: boolean}
+      additionalProperties: false
+      type: object
+      required: [event, title, date, order, code, sold_at, status, tickets, attended, amount]
+      description: CustomerOrder is an order of a customer, in short.
     DailySales:
       properties:
         days: {items: {$ref: '#/components/schemas/DayTotal'}, type: array, description: 'of each day on which something was booked, oldest first'}
@@ -3256,6 +3418,78 @@ components:
       type: object
       required: [field, change]
       description: Impact is something that changes for people who have tickets.
+    ImportDate:
+      properties:
+        event: {type: string}
+        label: {type: string, description: its start and place}
+        tickets: {type: integer}
+        add_ons: {type: integer}
+        amount_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [event, label, tickets, add_ons, amount_minor]
+      description: ImportDate is the part of a file that is for one date.
+    ImportProblem:
+      properties:
+        line: {type: integer, description: 'from 1; in JSON, the number of the ticket in the file'}
+        id: {type: string}
+        message: {type: string}
+        conflict: {type: boolean, description: 'conflict says that the line is sound, but the event has sold its seat or has its code.'}
+      additionalProperties: false
+      type: object
+      required: [line, message]
+      description: ImportProblem says why a line was not imported.
+    ImportRequest:
+      properties:
+        data: {type: string, contentEncoding: base64, description: 'pretix''s order data as JSON, CSV or XLSX, or any CSV or XLSX with headings; may be gzipped'}
+        plan: {type: string, contentEncoding: base64, description: 'the seating plan from pretix, by whose ids seats are then matched'}
+        source: {type: string, description: source keeps the ids of several sellers apart. Give the same one for all files of a seller.}
+        columns: {items: {type: string}, type: array, description: 'FIELD=HEADING, or FIELD= if the file lacks the field; others are guessed'}
+        statuses: {items: {type: string}, type: array, description: 'TEXT=MEANING: valid, due (unpaid, but enters), suspended, cancelled or inside'}
+        products: {items: {type: string}, type: array, description: 'PRODUCT=NAME of a standing area, ticket type or add-on; PRODUCT= leaves it out'}
+        allocation: {type: string, description: 'take standing tickets from this allocation, and not from public sale'}
+        email: {type: boolean, description: 'email all new orders their tickets, and not only those without a code'}
+        skip_problems: {type: boolean, description: import the other lines if some cannot be read or placed}
+        dry_run: {type: boolean, description: only show what would happen}
+      additionalProperties: false
+      type: object
+      required: [data]
+      description: ImportRequest has a file, and says how to read it.
+    ImportResult:
+      properties:
+        format: {type: string, description: 'pretix, or table'}
+        headings: {items: {type: string}, type: array, description: 'headings has those of a table, and columns the heading that each field was read from.'}
+        columns: {additionalProperties: {type: string}, type: object}
+        unknown_products: {items: {type: string}, type: array, description: 'unknown_products are those of tickets without a seat that match nothing: see ImportRequest.Products.'}
+        unknown_statuses: {items: {type: string}, type: array, description: see ImportRequest.Statuses}
+        added: {type: integer}
+        changed: {type: integer, description: 'another state, price, code, seat or date'}
+        cancelled: {type: integer}
+        unchanged: {type: integer}
+        skipped: {type: integer, description: 'of test orders and of products that are left out, and cancelled ones that were never imported'}
+        suspended: {type: integer, description: 'they keep their seats, and do not enter'}
+        without_code: {type: integer, description: they get a new one}
+        dates: {items: {$ref: '#/components/schemas/ImportDate'}, type: array, description: 'dates has what the file says is sold for each date, without cancelled tickets and those with problems.'}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        decimals: {type: integer, description: of the currency}
+        problems: {items: {$ref: '#/components/schemas/ImportProblem'}, type: array, description: 'problems has the first 1,000, by line. Conflicts never stop an import; other problems do, unless they are skipped.'}
+        problem_count: {type: integer, description: without the conflicts}
+        conflict_count: {type: integer}
+        warnings: {items: {type: string}, type: array}
+        remaining: {type: integer, description: remaining is how many of the added tickets are left for the next call. Their seats are blocked meanwhile.}
+      additionalProperties: false
+      type: object
+      required: [format, added, changed, cancelled, unchanged, skipped, suspended, without_code, dates, currency, decimals, problems, problem_count, conflict_count, remaining]
+      description: ImportResult counts the tickets and add-ons of a file, compared with what the event had when the call began.
+    Imported:
+      properties:
+        tickets: {type: integer, description: without add-ons}
+        amount_minor: {type: integer}
+        refunded_minor: {type: integer, description: 'refunded_minor is the price of those that staff have refunded here, or that have ended with a cancelled date. holdfast has paid nothing for them.'}
+      additionalProperties: false
+      type: object
+      required: [tickets, amount_minor, refunded_minor]
+      description: Imported counts what other sellers have sold, without the tickets that have ended.
     Invitation:
       properties:
         email: {type: string}
@@ -3576,6 +3810,7 @@ components:
         holder_email: {type: string}
         tax_bps: {type: integer, description: the tax rate of its price; fees may have another}
         amounts: {$ref: '#/components/schemas/Amounts'}
+        import: {$ref: '#/components/schemas/TicketImport', description: absent unless it was sold elsewhere}
       additionalProperties: false
       type: object
       required: [id, name, status, version, seat, actions, tax_bps, amounts]
@@ -3619,6 +3854,7 @@ components:
         payment_methods: {items: {$ref: '#/components/schemas/MethodTotal'}, type: array, description: 'payment_methods splits the total by how it is paid now, sorted by name.'}
         open_invoices: {$ref: '#/components/schemas/Problem', description: 'open_invoices lists the orders whose invoices are not paid yet, and open_invoices_minor is their part of the revenue.'}
         open_invoices_minor: {type: integer}
+        imported: {$ref: '#/components/schemas/Imported', description: 'imported is what other sellers have sold. The groups count its tickets, and none of its money.'}
         timeline: {$ref: '#/components/schemas/Series', description: 'seats sold over time, from the first order to the last'}
         last_hour: {$ref: '#/components/schemas/Series', description: seats sold per minute}
         sold_last_minute: {type: integer}
@@ -3780,6 +4016,8 @@ components:
         billing: {$ref: '#/components/schemas/Billing'}
         answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
         notes: {items: {$ref: '#/components/schemas/Note'}, type: array}
+        campaign: {type: string, description: the UTM parameters of the link by which they came}
+        consent: {$ref: '#/components/schemas/Consent', description: to marketing}
       additionalProperties: false
       type: object
       required: [kind, event]
@@ -4171,6 +4409,7 @@ components:
         transferred: {items: {type: string}, type: array}
         parts: {items: {$ref: '#/components/schemas/RefundPart'}, type: array, description: they add up to the amount}
         payouts: {items: {$ref: '#/components/schemas/Payout'}, type: array, description: how the money goes back; the rest of the amount lowers an open invoice}
+        imported_minor: {type: integer, description: imported_minor is what imported tickets of the refund have cost elsewhere. holdfast pays nothing for them.}
       additionalProperties: false
       type: object
       required: [amount, kept_minor, tickets, parts]
@@ -4418,6 +4657,16 @@ components:
       type: object
       required: [verdict, passes, message, door]
       description: Scan is the answer to a scan.
+    ScanImport:
+      properties:
+        recorded: {type: integer}
+        conflicts: {type: integer, description: 'conflicts counts those of the recorded that admitted a ticket which was not valid, or was inside.'}
+        unknown: {type: integer, description: 'codes of no ticket of this date, such as those that the venue has sold'}
+        dropped: {type: integer, description: their tickets have too many scans}
+      additionalProperties: false
+      type: object
+      required: [recorded, conflicts, unknown, dropped]
+      description: ScanImport counts the lines of a file of scans, including those that an earlier file had.
     ScanList:
       properties:
         items: {items: {$ref: '#/components/schemas/Scan'}, type: array}
@@ -4441,6 +4690,13 @@ components:
       type: object
       required: [door]
       description: ScanRequest reports a ticket that is shown at a door.
+    ScanUpload:
+      properties:
+        data: {type: string, contentEncoding: base64, description: 'data has the columns code and time, and may go on with direction (in or out) and entrance. A heading is optional. A time without a zone is that of the venue.'}
+      additionalProperties: false
+      type: object
+      required: [data]
+      description: ScanUpload has a file of scans.
     Seat:
       properties:
         index: {type: integer}
@@ -4671,7 +4927,8 @@ components:
         capacity: {type: integer, description: seats and standing tickets; 0 for a cancelled date}
         blocked: {type: integer}
         holds: {items: {$ref: '#/components/schemas/HoldLine'}, type: array, description: 'the allocations, without that of accessible seats'}
-        paid: {type: integer, description: 'These count tickets, and no add-ons: paid + comps − refunded − exchanged = tickets.'}
+        imported: {$ref: '#/components/schemas/Imported', description: no other amount includes its money}
+        paid: {type: integer, description: 'These count tickets, and no add-ons: paid + comps − refunded − exchanged + imported.tickets = tickets.'}
         comps: {type: integer, description: tickets that cost nothing}
         refunded: {type: integer}
         exchanged: {type: integer}
@@ -4712,7 +4969,8 @@ components:
         capacity: {type: integer, description: seats and standing tickets; 0 for a cancelled date}
         blocked: {type: integer}
         holds: {items: {$ref: '#/components/schemas/HoldLine'}, type: array, description: 'the allocations, without that of accessible seats'}
-        paid: {type: integer, description: 'These count tickets, and no add-ons: paid + comps − refunded − exchanged = tickets.'}
+        imported: {$ref: '#/components/schemas/Imported', description: no other amount includes its money}
+        paid: {type: integer, description: 'These count tickets, and no add-ons: paid + comps − refunded − exchanged + imported.tickets = tickets.'}
         comps: {type: integer, description: tickets that cost nothing}
         refunded: {type: integer}
         exchanged: {type: integer}
@@ -4764,6 +5022,15 @@ components:
       type: object
       required: [id, name, status, version, seat, actions, code]
       description: TicketCode is a valid ticket.
+    TicketImport:
+      properties:
+        id: {type: string, description: 'the name of its seller, a colon, and its id there'}
+        price_minor: {type: integer, description: which no other amount includes}
+        state: {type: string, description: 'valid, due, suspended or cancelled'}
+      additionalProperties: false
+      type: object
+      required: [id, price_minor, state]
+      description: TicketImport is the origin of an imported ticket.
     TicketSeat:
       properties:
         index: {type: integer}
@@ -4827,6 +5094,29 @@ components:
       type: object
       required: [items]
       description: TranslationsUpdate has translations into one language.
+    TurnstileCode:
+      properties:
+        code: {type: string, description: exact text}
+        valid: {type: boolean}
+        reason: {type: string, description: 'why it is not: replaced, or the status of its ticket'}
+        ticket: {type: string}
+        seat: {type: string}
+        category: {type: string, description: 'category is the price category, or the name of an add-on.'}
+        add_on: {type: boolean}
+        days: {items: {type: integer}, type: array, description: as in DoorTicket}
+      additionalProperties: false
+      type: object
+      required: [code, valid, ticket, seat, category]
+      description: TurnstileCode is a barcode that a ticket has or has had.
+    TurnstileCodeList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/TurnstileCode'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: TurnstileCodeList is a page of codes.
     User:
       properties:
         organization: {type: string, description: 'the organization''s name, made of a-z, 0-9 and -'}

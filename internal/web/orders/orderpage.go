@@ -55,6 +55,7 @@ func (s *Service) orderPage(r *server.Request, link ticketLink) error {
 	p.view = page.OrderView{
 		Frame:           p.request.Frame,
 		ForStaff:        link.ofStaff,
+		IsPaidElsewhere: p.purchase.IsPaidElsewhere(),
 		Order:           p.purchase.ID,
 		Code:            p.purchase.Code,
 		State:           pageState(link.purchase),
@@ -287,6 +288,11 @@ func (p *purchasePage) addBuyersActions() {
 		if !v.CannotVerify {
 			v.Verify = p.link.verifyPath(0)
 		}
+	}
+	// An edge frontend cannot read whether the buyer has agreed.
+	mayHaveAgreed := p.buyer.Consent.AtMs != 0 || p.buyer.Email.IsZero() && r.Event.Spec().MarketingQuestion() != nil
+	if mayHaveAgreed && p.link.order.ConsentWithdrawnAt.IsZero() {
+		v.Unsubscribe = p.cfg.Secret.UnsubscribePath(r.Event.Ref, p.link.order.ID)
 	}
 	if p.canEmailTickets() {
 		v.EmailAgain = emailOrderPath(p.link.order.ID, p.link.token)

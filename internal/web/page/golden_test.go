@@ -184,3 +184,26 @@ func unlabelled(t *testing.T, name, html string) {
 		}
 	}
 }
+
+// Without its script, a form fails the check against bots.
+func TestEveryPageWithAPuzzleCanSolveIt(t *testing.T) {
+	files, _ := filepath.Glob("testdata/*.html")
+	solver := regexp.MustCompile(`/static/(challenge|queue|ballot|checkout)-HASH\.js`)
+	checked := 0
+	for _, file := range files {
+		html, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(string(html), `<input type="hidden" name="work">`) {
+			continue
+		}
+		checked++
+		if !solver.Match(html) {
+			t.Errorf("%s has a puzzle, but no script that solves it", file)
+		}
+	}
+	if checked < 3 {
+		t.Errorf("only %d pages have a puzzle", checked)
+	}
+}

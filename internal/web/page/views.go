@@ -472,6 +472,8 @@ type OrderView struct {
 	IsChargedBack   bool // a dispute was lost
 
 	PaymentLinkAmount holdfast.Money // zero unless a payment link waits to change the purchase
+	IsPaidElsewhere   bool           // it is imported, and has no bill
+	Unsubscribe       string         // the path at which the buyer withdraws their consent to marketing; may be empty
 	PaymentLinkPath   string         // empty unless the visitor is known to be the buyer
 
 	Bill                         // of what the buyer has now

@@ -23,7 +23,7 @@ func Question(p *server.PageRequest, q eventspec.Question, about checkout.Subjec
 		URL:       q.URL,
 		Choices:   q.Choices,
 		Translate: func(choice string) string { return p.Brand.Text(p.Locale, choice) },
-		Consent:   q.Kind == eventspec.AskConsent,
+		Consent:   q.Kind.IsCheckbox(),
 		Required:  q.Required,
 		Value:     p.PostFormValue(field),
 		Error:     wrong[checkout.AnswerFieldPrefix+checkout.AnswerKey(q.Name, about)],

@@ -49,6 +49,9 @@ func (r *Request) NewPage() *PageRequest {
 		Notice:    r.takeNotice(),
 	}
 	p.applyBrand()
+	if r.Method != http.MethodPost { // see withChecks
+		r.keepCampaign()
+	}
 	if r.URL.Query().Has(LanguageField) {
 		r.SetCookie(CookieLanguage, p.Locale.Tag, VisitorLife)
 	}

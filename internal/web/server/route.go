@@ -89,6 +89,9 @@ func (s *Server) withChecks(route Route) Handler {
 			if r.isOfCrowd && !isCopy { // the crowd escapes the limits of an address, and any event can be named like a copy
 				return apierror.NotFound("event")
 			}
+			if r.Method == http.MethodPost {
+				r.keepCampaign()
+			}
 		}
 		return route.Handler(r)
 	}

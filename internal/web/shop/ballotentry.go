@@ -221,7 +221,7 @@ func (s *Service) addEntrantAddress(r *server.Request, enter *command.EnterBallo
 	enter.Entry = holdfast.NewBallotEntryID(r.Event.Ref.ID, s.cfg.Now(), random)
 	enter.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), r.Address, address, "")
 	enter.EmailHash = s.cfg.Persons.EmailHash(r.Event.Spec().Organization, address)
-	to := person.Person{Email: address, Language: r.Language().Tag}
+	to := person.Person{Email: address, Language: r.Language().Tag, Campaign: r.Campaign()}
 	enter.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.Event.Ref.ID, enter.Entry, to)
 	return err
 }

@@ -82,7 +82,8 @@ func mayShareEventPage(r *server.Request) bool {
 // unless it is listed here.
 func mayChangeEventPage(c *http.Cookie, event *eventcache.Event) bool {
 	switch name := c.Name; {
-	case name == server.CookieVisitor, name == server.CookieLanguage, strings.HasPrefix(name, server.CookieRejoins):
+	case name == server.CookieVisitor, name == server.CookieLanguage, name == server.CookieCampaign,
+		strings.HasPrefix(name, server.CookieRejoins):
 		return false
 	case name == CookieHold:
 		hold, err := holdfast.ParseHoldID(c.Value)

@@ -35,7 +35,12 @@ func (s *Service) Routes() (routes server.Routes) {
 		Handler:        s.eventPage,
 		OnUnknownEvent: s.redirectToShow,
 	})
-	routes.Add("GET /e/{event}/dates", server.Visit, server.Page(s.showPage))
+	routes = append(routes, server.Route{
+		Pattern:        "GET /e/{event}/dates",
+		Limits:         server.Visit,
+		Handler:        server.Page(s.showPage),
+		OnUnknownEvent: s.redirectToShow,
+	})
 	routes.Add("GET /e/{event}/total", server.Visit, s.totalText)
 	routes.Add("GET /e/{event}/calendar.ics", server.Visit, s.calendarFile)
 	routes.Add("GET /e/{event}/image", server.Visit, s.imageFile)

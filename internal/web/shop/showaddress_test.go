@@ -1,9 +1,11 @@
 package shop_test
 
 import (
+	"bytes"
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 )
@@ -26,4 +28,19 @@ func TestTheAddressOfAShowOutlivesItsFirstDate(t *testing.T) {
 	g.Shards.Advance(time.Second)
 	webtest.Until(t, "the address leads on", func() bool { return b.Get(f, "/e/opera").Header.Get("Location") == "/e/opera-again" })
 	b.Get(f, "/e/opera?date=this").Want(200)
+}
+
+// The dashboard shares /e/SHOW/dates, whether or not a date has the show's name.
+func TestTheListOfDatesHasTheNameOfItsShow(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
+	b := webtest.NewBrowser(t)
+	if to := b.Get(s.Frontend, "/e/gala/dates?utm_source=poster").Header.Get("Location"); to != "/e/first/dates?utm_source=poster" {
+		t.Errorf("the link leads to %q", to)
+	}
+	webtest.StaffCall(s, organizer.CancelEvent, organizer.Cancellation{EventAction: organizer.EventAction{Event: "first"}})
+	webtest.Until(t, "the cancelled date is listed", func() bool { return b.Get(s.Frontend, "/e/second/dates").Has("Event cancelled") })
+	if list := b.Get(s.Frontend, "/e/second/dates").WantText(`href="/e/first?date=this"`); bytes.Count(list.Body, []byte("€30.00")) != 1 {
+		t.Errorf("only the date that is on sale has a price:\n%s", list.Body)
+	}
 }

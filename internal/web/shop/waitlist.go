@@ -207,7 +207,7 @@ func (s *Service) submitWish(r *server.Request, entry *queuehttp.Entry, wish wai
 		var random [6]byte
 		_, _ = rand.Read(random[:]) // crypto/rand does not fail
 		join.Offer = holdfast.NewOfferID(r.Event.Ref.ID, s.cfg.Now(), random)
-		to := person.Person{Email: wish.Email, Language: wish.Language}
+		to := person.Person{Email: wish.Email, Language: wish.Language, Campaign: r.Campaign()}
 		if join.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.Event.Ref.ID, join.Offer, to); err != nil {
 			return err
 		}

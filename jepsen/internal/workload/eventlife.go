@@ -68,7 +68,9 @@ func (l *life) play(name string, imageBytes int) {
 	press := l.buy(l.hold(holdfast.OK, l.code, 6))
 	l.hold(holdfast.CodeUsedUp, l.code, 7)
 	l.send(holdfast.EventNotFinished, &command.OffloadEvent{})
+	l.importAndCancel(7)
 	l.reseat(reseated)
+	l.send(holdfast.OK, &command.WithdrawConsent{Order: reseated.hold.Order()})
 	l.dispute(press)
 	offer := l.joinWaitlist()
 	l.send(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: returned.hold.Order()})
@@ -143,6 +145,18 @@ func (l *life) buy(p purchase) purchase {
 	l.orders[p.hold.Order()] = &orderFacts{Seats: p.seats, Captured: p.total().AmountMinor}
 	l.verify()
 	return p
+}
+
+// importAndCancel imports a ticket that its seller then cancels. Its record and the pool go along with the event from then on.
+func (l *life) importAndCancel(seat holdfast.SeatIndex) {
+	id := holdfast.NewImportedOrderID(l.event.ID, time.Now(), [16]byte{})
+	origin := holdfast.Import{ID: "old:1", PriceMinor: 100, State: holdfast.ImportValid}
+	l.send(holdfast.OK, &command.AddToCodePool{Codes: []string{"40001", "40002"}})
+	l.send(holdfast.OK, &command.ImportOrder{Order: id, Tickets: []command.ImportedTicket{{Import: origin, Code: "old-code", Seat: seat}}})
+	origin.State = holdfast.ImportCancelled
+	l.send(holdfast.OK, &command.UpdateImport{Import: origin})
+	l.orders[id] = &orderFacts{}
+	l.verify()
 }
 
 // abandonPayments ends a hold without a sale. A payment that still arrives must be voided.

@@ -6,6 +6,20 @@ const domain = new TextEncoder().encode("holdfast ticket v2\0");
 // findCode returns the code with which a text ends, or undefined. Some hand scanners type a prefix first.
 export const findCode = (text) => text.trim().toUpperCase().match(/HF[A-Z2-7]{120,128}$/)?.[0];
 
+// externalHashes returns the hash of each external code that some texts may stand for. It is ExternalReadings and
+// HashExternal in Go. Without HTTPS a browser cannot hash.
+export async function externalHashes(texts) {
+  const hashes = [];
+  for (const text of crypto.subtle ? texts.map((one) => one.trim()) : []) {
+    const readings = [text, text.match(/^([0-9a-f-]{36})\//)?.[1], /^0\d(\d\d)*$/.test(text) && text.slice(1)];
+    for (const reading of readings.filter(Boolean)) {
+      const sum = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(reading)));
+      hashes.push(btoa(String.fromCharCode(...sum.slice(0, 12))));
+    }
+  }
+  return hashes;
+}
+
 // parse decodes a result of findCode. It does not check the signature.
 export function parse(code) {
   const bytes = [];

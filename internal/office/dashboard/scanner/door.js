@@ -1,10 +1,11 @@
 // Decides scans: by the cluster if it answers, and otherwise by the last list. Keeps offline scans until they are sent.
-import { findCode, importKeys, isSigned, parse } from "./code.js";
+import { externalHashes, findCode, importKeys, isSigned, parse } from "./code.js";
 import { timeout } from "./timeout.js";
 import { verdictOf } from "./verdict.js";
 
 const answerWaitMs = 4000; // longer than the election of a new leader
 const syncMs = 5000, listMs = 60000, figuresMs = 15000;
+const textMax = 400; // no code is longer
 const sentKept = 50; // how many scans stay on the device although the list knows them
 
 const passes = (verdict) => verdict === "welcome" || verdict === "goodbye";
@@ -32,6 +33,7 @@ export class Door extends EventTarget {
   #api;
   #name;
   #tickets = new Map();
+  #external = new Map(); // by the hash of an external code
   #clockOffsetMs = 0;
   #listTriedAt = -Infinity;
   #figuresAt = -Infinity;
@@ -44,6 +46,7 @@ export class Door extends EventTarget {
   }
 
   get waiting() { return this.scans.filter((scan) => scan.todo); }
+  get hasExternalCodes() { return this.#external.size > 0; }
   now() { return Date.now() + this.#clockOffsetMs; }
 
   async start() {
@@ -70,7 +73,9 @@ export class Door extends EventTarget {
 
   // scan decides a scan. shown is {codes} or {ticket}, and settings is {door, out, add_ons}.
   async scan(shown, settings) {
-    const codes = shown.codes?.map(findCode).filter(Boolean);
+    const signed = shown.codes?.map(findCode).filter(Boolean);
+    // Any other text may be an external code, also one that is newer than the list.
+    const codes = signed?.length === 0 ? shown.codes.filter((text) => text.trim() && text.length <= textMax) : signed;
     const request = { id: newID(), ticket: shown.ticket, code: codes?.[0], alternative: codes?.[1], ...settings };
     const scan = { request, at: this.now() };
     if (codes?.length === 0) return { ...scan, answer: { verdict: "invalid" } };
@@ -144,8 +149,8 @@ export class Door extends EventTarget {
   async #decide(scan, codes) {
     if (!this.list) return { verdict: "error", message: "there is no network and no offline list" };
     const { ticket, door, out, add_ons } = scan.request;
-    const code = codes && await this.#verify(codes.map(parse));
-    if (codes && !code) return { verdict: this.keys ? "invalid" : "unknown" };
+    const code = codes && await (findCode(codes[0]) ? this.#verify(codes.map(parse)) : this.#findExternal(codes));
+    if (codes && !code) return { verdict: (findCode(codes[0]) ? this.keys : !this.hasExternalCodes) ? "invalid" : "unknown" };
     if (code && code.event !== this.list.event) return { verdict: "wrong_event" };
     const t = this.#ticket(code?.ticket ?? ticket, code?.add_on);
     scan.version = code?.version;
@@ -158,6 +163,14 @@ export class Door extends EventTarget {
     if (verdict !== "unknown" && !(code?.version > (t.version ?? 0))) answer.seat = t.seat;
     if (verdict === "already_in") Object.assign(answer, { other_door: t.door, other_at: new Date(t.since * 1000) });
     return { ...answer, category: t.category, price_type: t.price_type, invoice_open: t.invoice_open };
+  }
+
+  // #findExternal returns what parse would for a signed code of the same ticket.
+  async #findExternal(texts) {
+    for (const hash of await externalHashes(texts)) {
+      const { ticket, version = 0 } = this.#external.get(hash) ?? {}, t = this.#tickets.get(ticket);
+      if (t) return { event: this.list.event, ticket, version, check: t.check, add_on: t.add_on ?? false };
+    }
   }
 
   // #verify returns the first reading with a valid signature. If the browser cannot check that, the code must agree with
@@ -231,6 +244,7 @@ export class Door extends EventTarget {
   async #useList(list) {
     this.keys = await importKeys(list.keys);
     [this.list, this.#tickets] = [list, new Map(list.tickets.map((t) => [t.ticket, t]))];
+    this.#external = new Map(list.external_codes?.map((code) => [code.hash, code]));
   }
 
   // #call returns {ok, body} if the server has given a final answer, and otherwise nothing. Unless the call is optional,

@@ -9,8 +9,19 @@ const scannerGapMs = 35; // no person keeps up so short a time between keys
 const suffixMs = 150; // a scanner can follow its Enter with more, such as a line feed
 const typeAheadMs = 150;
 const burstMax = 400;
-// A barcode that is no ticket counts from this length. In a search field only a long one does, and the others are searched.
-const otherMin = 8, otherInSearchMin = 100;
+// A barcode that we have not signed counts from this length. In a search field only a long one does, and the others are searched.
+const otherMin = 5, otherInSearchMin = 100;
+
+// What the keys beside the letters type on a US keyboard, without and with Shift.
+const usKeys = { Digit1: "1!", Digit2: "2@", Digit3: "3#", Digit4: "4$", Digit5: "5%", Digit6: "6^", Digit7: "7&", Digit8: "8*",
+  Digit9: "9(", Digit0: "0)", Minus: "-_", Equal: "=+", BracketLeft: "[{", BracketRight: "]}", Backslash: "\\|", Semicolon: ";:",
+  Quote: "'\"", Backquote: "`~", Comma: ",<", Period: ".>", Slash: "/?", Space: "  " };
+
+// usCharacter returns what a key would type on a US keyboard without Caps Lock, or "".
+function usCharacter({ code = "", shiftKey }) {
+  const letter = /^(?:Key|Numpad)(.)$/.exec(code)?.[1] ?? "";
+  return usKeys[code]?.[Number(shiftKey)] ?? (shiftKey ? letter : letter.toLowerCase());
+}
 
 const isTextField = (element) => element.matches?.("textarea, input:not([type=radio], [type=checkbox])");
 
@@ -40,16 +51,17 @@ class Burst {
   get isFast() { return this.#lastAt - this.#firstAt < (this.#keys - 1) * scannerGapMs; }
 
   // A slow scanner is known by the first letters of our codes.
-  get looksLikeScan() { return this.isFast || /^HF/.test(this.positions); }
+  get looksLikeScan() { return this.isFast || /^HF/i.test(this.positions); }
 
   // readings returns nothing if a person has typed the keys. A program that fills in a field is as fast as a scanner, but
   // does not press Enter.
-  readings(hasEnter) {
+  readings(hasEnter, takesShortCodes) {
     const codes = new Set([this.positions, this.characters].map(findCode).filter(Boolean));
     if (codes.size > 0) return [...codes];
     const fields = [...this.valuesBefore.keys()];
-    const lengthMin = fields.some((field) => field.type === "search") ? otherInSearchMin : otherMin;
-    if (this.isFast && this.characters.length >= lengthMin && (hasEnter || fields.length === 0)) return [this.characters];
+    const lengthMin = !takesShortCodes && fields.some((field) => field.type === "search") ? otherInSearchMin : otherMin;
+    const texts = [...new Set([this.characters, this.positions])].filter((text) => text.length >= lengthMin);
+    if (this.isFast && texts.length > 0 && (hasEnter || fields.length === 0)) return texts;
   }
 }
 
@@ -61,12 +73,13 @@ function typeAhead(list, text) {
   list.dispatchEvent(new Event("change", { bubbles: true }));
 }
 
-// listenToHandScanner calls onCode with the list of readings of each scan. By then the focused field has its value back.
-export function listenToHandScanner(onCode) {
+// listenToHandScanner calls onCode with the list of readings of each scan. By then the focused field has its value back. While
+// takesShortCodes returns true, those count in a search field too.
+export function listenToHandScanner(onCode, takesShortCodes = () => false) {
   let burst = new Burst(), pause, choosing, scannedAt = -Infinity;
 
   function finish(endKey) {
-    const readings = burst.readings(endKey?.key === "Enter"), { valuesBefore } = burst;
+    const readings = burst.readings(endKey?.key === "Enter", takesShortCodes()), { valuesBefore } = burst;
     burst = new Burst();
     if (!readings) return;
     if (endKey) swallow(endKey);
@@ -82,9 +95,10 @@ export function listenToHandScanner(onCode) {
   addEventListener("keydown", (event) => {
     const { key, target, ctrlKey, metaKey, altKey } = event;
     const isEnd = key === "Enter" || key === "Tab";
-    if ((isEnd || ctrlKey) && event.timeStamp - scannedAt < suffixMs) return swallow(event);
+    const isSuffix = (isEnd || ctrlKey) && burst.characters === "" && event.timeStamp - scannedAt < suffixMs;
+    if (isSuffix) return swallow(event);
     if (isEnd) return finish(event);
-    const position = /^(?:Key|Digit|Numpad)(.)$/.exec(event.code)?.[1] ?? "";
+    const position = usCharacter(event);
     const character = key?.length === 1 ? key : "";
     if (event.repeat || ctrlKey || metaKey || altKey || position + character === "") return;
     burst.add(position, character, event);

@@ -57,7 +57,7 @@ function showVerdict({ answer }) {
   const checkID = answer.check_id || answer.offline && answer.verdict === "welcome" && door.list?.personalized && !$("#add-ons").checked;
   if (checkID) {
     title = answer.holder ? `Check ID: ${answer.holder}` : "Check ID against the printed name";
-    if (unpaid) detail = "The invoice is not paid. Tell the box office.";
+    if (unpaid) detail = "The order is not paid yet. Tell the box office.";
   }
   const tone = unpaid || checkID ? "warn" : toneOf(answer.verdict);
   show(tone, title, join(answer.category, answer.seat, answer.price_type),
@@ -119,7 +119,7 @@ let track;
 async function openCamera() {
   $("#camera-start").disabled = true;
   try {
-    track = await startCamera($("video"), (codes) => check({ codes }));
+    track = await startCamera($("video"), () => door.list, (codes) => check({ codes }));
     track.onended = () => showCamera(false);
     showCamera(true);
     remember("camera", true);
@@ -282,7 +282,7 @@ addEventListener("click", keepAwake); // Safari grants it only after a touch
 addEventListener("click", wakeAudio);
 addEventListener("keydown", wakeAudio, true); // before the hand scanner's keys are stopped
 door.addEventListener("change", render);
-listenToHandScanner((codes) => check({ codes }));
+listenToHandScanner((codes) => check({ codes }), () => door.hasExternalCodes);
 $("#insecure").hidden = isSecureContext;
 $("#camera").hidden = !navigator.mediaDevices;
 navigator.serviceWorker?.register("/dashboard/scanner/worker.js", { scope: location.pathname }).catch(() => {});

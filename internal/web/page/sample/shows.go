@@ -23,7 +23,11 @@ func shows() []State {
 	})
 	return []State{
 		show("join", func(*page.ShowView) {}),
-		show("walk-in", func(v *page.ShowView) { v.Join.WalkIn = page.AnyDate }),
+		show("walk-in", func(v *page.ShowView) {
+			v.Join.WalkIn = page.AnyDate
+			v.Join.Challenge = page.Challenge{Kind: "work", URL: "/api/v1/events/moonlight/queue/challenge", Wait: "18 seconds",
+				WaitURL: "/e/moonlight/delay"}
+		}),
 		show("turn", func(v *page.ShowView) {
 			v.Admitted = true
 			v.WishUnmet = true

@@ -3,7 +3,9 @@
 (() => {
   const script = document.currentScript, shop = new URL(script.src).origin, { event, lang, title } = script.dataset;
   const frame = document.createElement('iframe');
-  frame.src = `${shop}/e/${encodeURIComponent(event)}${lang ? `?lang=${encodeURIComponent(lang)}` : ''}`;
+  const query = new URLSearchParams([...new URLSearchParams(location.search)].filter(([name]) => name.startsWith('utm_')));
+  if (lang) query.set('lang', lang);
+  frame.src = `${shop}/e/${encodeURIComponent(event)}${`?${query}`.replace(/\?$/, '')}`;
   frame.title = title || 'Tickets';
   frame.allow = 'payment; screen-wake-lock';
   frame.style.cssText = 'display:block;width:100%;height:40rem;border:0';

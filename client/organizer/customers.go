@@ -1,0 +1,70 @@
+package organizer
+
+import (
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// GetCustomer returns what the buyer of an order has bought from the organization under the same email address, in all events.
+var GetCustomer = define[OrderRef, Customer](Row{Name: "getCustomer", Route: "GET /events/{event}/orders/{order}/customer",
+	Roles: OrderReaders, Command: "order customer", Needs: MasterKeys,
+	Summary: "Show a buyer's purchases in all events, and their consent to marketing",
+})
+
+// Customer is a buyer across events.
+type Customer struct {
+	Name  string `json:"name"`
+	Email string `json:"email"`
+	// Consent is the latest that they have given to marketing; absent if none.
+	Consent *Consent `json:"consent,omitempty"`
+	// Spent has what their orders have earned after refunds, in each currency. Imported orders have earned nothing.
+	Spent []holdfast.Money `json:"spent"`
+	// Orders has those of the newest events first: at most 1,000, and HasMore says whether there are others.
+	Orders  []CustomerOrder `json:"orders"`
+	HasMore bool            `json:"has_more,omitempty"`
+}
+
+// CustomerOrder is an order of a customer, in short.
+type CustomerOrder struct {
+	Event   string    `json:"event"`
+	Title   string    `json:"title"`
+	Date    string    `json:"date"` // its start and place
+	Order   string    `json:"order"`
+	Code    string    `json:"code"`
+	SoldAt  time.Time `json:"sold_at"`
+	Status  string    `json:"status"`
+	Tickets int       `json:"tickets"`  // valid ones, without add-ons
+	Used    int       `json:"attended"` // tickets that were checked in
+	// Amount is what it has earned after refunds or, if it is imported, what its tickets have cost elsewhere.
+	Amount   holdfast.Money `json:"amount"`
+	Imported bool           `json:"imported,omitempty"`
+}
+
+// Consent is an opt-in to marketing.
+type Consent struct {
+	At          time.Time `json:"at"`
+	Wording     string    `json:"wording"` // of the box that the buyer has ticked, in their language
+	Event       string    `json:"event"`
+	WithdrawnAt time.Time `json:"withdrawn_at,omitzero"`
+}
+
+// WithdrawConsent records that the buyer of an order wants no marketing, on all their orders. A later purchase can give a new
+// consent. It is safe to repeat.
+var WithdrawConsent = define[OrderRef, Customer](Row{Name: "withdrawConsent", Route: "POST /events/{event}/orders/{order}/unsubscribe",
+	Roles: Owners.And(holdfast.RoleBoxOffice, holdfast.RoleSupport), Command: "order unsubscribe", Needs: MasterKeys,
+	Summary: "Withdraw a buyer's consent to marketing",
+})
+
+// ExportMailingList downloads each email address whose consent to marketing is not withdrawn, once. It has the time and the wording
+// of the latest consent, and a link with which the buyer can withdraw it. It reads all orders of the events that have asked.
+var ExportMailingList = define[MailingListRequest, File](Row{Name: "exportMailingList", Route: "GET /mailing-list",
+	Roles: Owners, Command: "report mailing-list", Needs: MasterKeys | Secret,
+	Summary: "Download all buyers who have agreed to marketing",
+	Example: "holdfast report mailing-list -o csv > subscribers.csv",
+})
+
+// MailingListRequest names a format.
+type MailingListRequest struct {
+	Format string `json:"-" query:"format"` // csv, xlsx, or json, which is the default
+}

@@ -1,0 +1,257 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/seating"
+)
+
+// This file makes orders of tickets that were sold elsewhere, and follows what their seller says later. Such an order costs
+// nothing here, so it has no receipt and books no money. ticket_external.go stores its ids, prices and codes.
+
+// importOrder checks every reason for a refusal, takes the seats, and then sells them.
+func (m *Machine) importOrder(e *event, c *command.ImportOrder) holdfast.Outcome {
+	s := &m.state
+	id := c.Order.Hold()
+	if outcome := m.checkImport(e, c); outcome != holdfast.OK {
+		return outcome
+	}
+	units, outcome := m.pickImportedUnits(e, c)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	for _, unit := range units {
+		if e.units.State(unit) == holdfast.Blocked {
+			m.transitionUnit(e, unit, holdfast.Blocked, holdfast.Available, 0)
+		} else if basket := e.units.Owner(unit); basket != 0 {
+			m.endHold(basket, holdfast.HoldReleased)
+		}
+	}
+
+	sale := lostSale{buyer: id.StaffBuyer(), units: units}
+	for _, t := range c.Tickets {
+		sale.types = append(sale.types, t.Type)
+	}
+	sale.prices = make([]int64, len(units))
+	slot := m.holdLostSale(e, id, &sale)
+	if len(c.Person) > 0 {
+		m.setPerson(id, c.Person)
+	}
+	o := orderRecord{Kind: holdfast.SoldElsewhere, State: holdfast.OrderPaid, Cashier: s.cashierNumber(e, m.author)}
+	o.Purchase = m.beginPurchase(e, c.EmailHash, noTraits)
+	order := m.makeOrder(e, slot, o, orderDetails{}, c.Reference)
+
+	for i, t := range c.Tickets {
+		r := s.externalOf(s.orders.At(order), i)
+		r.Import = t.Import
+		r.Seat = units[i]
+		e.external.addImport(&r)
+		e.putExternal(e.withSellersCode(r, t.Code, 0))
+		if t.Import.State == holdfast.ImportSuspended {
+			m.addHistory(order, historyRecord{Kind: holdfast.HistorySuspended, Tickets: 1 << i})
+		}
+	}
+	needsCodes := s.ticketsWithoutExternalCode(s.orders.At(order)) != 0
+	s.takePoolCodes(s.orders.At(order), false)
+	if c.Email || needsCodes {
+		m.emailBuyer(order, changeSold.of(0, 0))
+	}
+	return holdfast.OK
+}
+
+// checkImport checks all but the seats.
+func (m *Machine) checkImport(e *event, c *command.ImportOrder) holdfast.Outcome {
+	s := &m.state
+	if c.Order.Hold().Event() != e.id || m.findHold(c.Order.Hold()) != 0 {
+		return e.refuse(c, conflict("order", "the id is in use, or belongs to another event"))
+	}
+	if e.spec.Status == eventspec.StatusDraft {
+		return holdfast.EventNotOpen
+	}
+	// The sale may be closed or paused, as is wise during an import.
+	plan := m.beginPlan(e, gateRequest{rules: ruleRestore | ruleNotCalledOff}, 0, holdfast.Public)
+	if outcome := m.gate(e, plan, saleRules); outcome != holdfast.OK {
+		return outcome
+	}
+	if s.isSealed(e) {
+		return holdfast.SeatingPlanSealed
+	}
+	if e.external.importedCount+len(c.Tickets) > s.limits.ImportedTicketsMax {
+		return e.refuse(c, conflict("tickets", "a date can have %d imported tickets", s.limits.ImportedTicketsMax))
+	}
+	for _, t := range c.Tickets {
+		if key, ok := e.external.byImportID[t.Import.ID]; ok && e.External.get(key).Import.State != holdfast.ImportCancelled {
+			return e.refuse(c, conflict("id", "%.64q was imported before", t.Import.ID))
+		}
+		if !e.mayImportCode(t.Code) {
+			return e.refuse(c, conflict("code", "the code of %.64q is in use", t.Import.ID))
+		}
+	}
+	if r := s.checkRoomForCodes(e, len(c.Tickets)); r != nil {
+		return e.refuse(c, r)
+	}
+	return holdfast.OK
+}
+
+// mayImportCode reports whether a code is empty, new, or that of a ticket which its seller has cancelled.
+func (e *event) mayImportCode(code string) bool {
+	key, isKnown := e.external.byCode[code]
+	return !isKnown || e.External.get(key).Import.State == holdfast.ImportCancelled
+}
+
+// withSellersCode returns the record with a code for a version, which mayImportCode must allow. A cancelled ticket loses the code.
+func (e *event) withSellersCode(r externalRecord, code string, version uint32) externalRecord {
+	if code == "" {
+		return r
+	}
+	isCode := func(c holdfast.ExternalCode) bool { return c.Code == code }
+	if key, isKnown := e.external.byCode[code]; isKnown && key != r.Key {
+		old := e.External.get(key)
+		old.Codes = append([]holdfast.ExternalCode(nil), slices.DeleteFunc(slices.Clone(old.Codes), isCode)...)
+		e.putExternal(old)
+	}
+	r.Codes = append(slices.Clip(r.Codes), holdfast.ExternalCode{Code: code, Version: version})
+	return r
+}
+
+// pickImportedUnits returns a unit for each ticket. Each is available, blocked, or in a basket.
+func (m *Machine) pickImportedUnits(e *event, c *command.ImportOrder) (units []holdfast.SeatIndex, _ holdfast.Outcome) {
+	if int(c.Allocation) > len(e.spec.Allocations) {
+		return nil, holdfast.SelectionInvalid
+	}
+	for _, t := range c.Tickets {
+		if int(t.Seat) >= e.units.Len() || t.AnyInSection != e.spec.Sections[e.units.Section(t.Seat)].General() ||
+			t.Type == command.KeepPriceType || e.lacksPriceType(t.Type) || t.Type != 0 && e.units.IsAddOn(t.Seat) ||
+			len(units) > 0 && e.units.IsAddOn(units[len(units)-1]) && !e.units.IsAddOn(t.Seat) {
+			return nil, holdfast.SelectionInvalid
+		}
+		units = append(units, t.Seat)
+	}
+	if outcome := m.pickInSections(e, c, units); outcome != holdfast.OK {
+		return nil, outcome
+	}
+	var freed []holdfast.SeatIndex
+	for _, unit := range units {
+		switch state := e.units.State(unit); {
+		case state == holdfast.Sold, m.resales[resaleSeat{e.index, unit}] != 0:
+			return nil, e.refuse(c, &explanation{outcome: holdfast.SeatTaken, Field: "seat", Reason: "it is sold here",
+				Seats: []holdfast.SeatIndex{unit}})
+		case state == holdfast.Blocked && !e.units.CanUnblock(e.spec, []holdfast.SeatIndex{unit}):
+			return nil, holdfast.SelectionInvalid
+		case belongsToHold(state):
+			freed = append(freed, unit)
+		}
+	}
+	return units, e.units.CheckDays(units, freed)
+}
+
+// pickInSections replaces the units of the tickets that have no seat with available ones of their sections.
+func (m *Machine) pickInSections(e *event, c *command.ImportOrder, units []holdfast.SeatIndex) holdfast.Outcome {
+	request := seating.Request{Allocation: c.Allocation}
+	for _, t := range c.Tickets {
+		if !t.AnyInSection {
+			continue
+		}
+		section := e.units.Section(t.Seat)
+		at := slices.IndexFunc(request.Selections, func(s command.SeatSelection) bool { return s.Section == section })
+		switch {
+		case at >= 0:
+			request.Selections[at].Count++
+		case e.spec.IsAddOn(section):
+			request.Selections = append(request.Selections, command.SeatSelection{Kind: command.SelectAddOn, Section: section, Count: 1})
+		default:
+			request.Selections = append(request.Selections, command.SeatSelection{Kind: command.SelectGeneral, Section: section, Count: 1})
+		}
+	}
+	if len(request.Selections) == 0 {
+		return holdfast.OK
+	}
+	if outcome := m.pick(e, &request); outcome != holdfast.OK {
+		return outcome
+	}
+	picked := slices.Clone(m.picker.Units)
+	for i, t := range c.Tickets {
+		if t.AnyInSection {
+			at := slices.IndexFunc(picked, func(unit holdfast.SeatIndex) bool { return e.units.Section(unit) == e.units.Section(t.Seat) })
+			units[i] = picked[at]
+			picked = slices.Delete(picked, at, at+1)
+		}
+	}
+	return holdfast.OK
+}
+
+// updateImport follows the seller. Repeating it changes nothing.
+func (m *Machine) updateImport(e *event, c *command.UpdateImport) holdfast.Outcome {
+	s := &m.state
+	key, ok := e.external.byImportID[c.Import.ID]
+	if !ok {
+		return holdfast.OrderUnknown
+	}
+	order, ticket := s.ticketWithKey(e, key)
+	index := int(key.Number) - 1
+	r := e.External.get(key)
+	if !s.openTickets(s.orders.At(order)).has(index) {
+		return holdfast.OK
+	}
+	if c.Import.State == holdfast.ImportCancelled {
+		r.Import.State = holdfast.ImportCancelled
+		e.putExternal(r)
+		m.cancelImported(order, 1<<index)
+		return holdfast.OK
+	}
+
+	hasNewCode := c.Code != "" && e.external.byCode[c.Code] != key
+	if hasNewCode && !e.mayImportCode(c.Code) {
+		return e.refuse(c, conflict("code", "the code of %.64q is in use", c.Import.ID))
+	}
+	if refusal := s.checkRoomForCodes(e, 1); hasNewCode && refusal != nil {
+		return e.refuse(c, refusal)
+	}
+	if hasNewCode && len(r.Codes) == holdfast.ExternalCodesPerTicketMax {
+		return e.refuse(c, conflict("code", "a ticket can have had %d external codes", holdfast.ExternalCodesPerTicketMax))
+	}
+	if !hasNewCode && r.Import == c.Import {
+		return holdfast.OK
+	}
+	isSuspended := c.Import.State == holdfast.ImportSuspended
+	resumes := r.Import.State == holdfast.ImportSuspended && !isSuspended
+	if resumes {
+		m.addHistory(order, historyRecord{Kind: holdfast.HistoryResumed, Tickets: 1 << index})
+	} else if isSuspended && r.Import.State != holdfast.ImportSuspended {
+		m.addHistory(order, historyRecord{Kind: holdfast.HistorySuspended, Tickets: 1 << index})
+	}
+	r.Import = c.Import
+	switch {
+	case !hasNewCode:
+	case s.transferred(new(s.detailsOf(s.orders.At(order)))).has(index):
+		r = e.withSellersCode(r, c.Code, 0) // the seller's buyer has given the ticket away, which has revoked this version
+	default:
+		s.tickets.Edit(ticket).Version++
+		r = e.withSellersCode(r, c.Code, s.tickets.At(ticket).Version)
+		m.addHistory(order, historyRecord{Kind: holdfast.HistoryCodeChanged, Tickets: 1 << index})
+	}
+	e.putExternal(r)
+	m.record(order, changeDetails.of(0, 0))
+	if resumes && r.codeOf(s.tickets.At(ticket).Version) == "" {
+		m.emailTicketsAgain(order, 1<<index)
+	}
+	return holdfast.OK
+}
+
+// cancelImported ends tickets without an email to their buyer, whom the seller has told.
+func (m *Machine) cancelImported(order orderSlot, tickets ticketSet) {
+	s := &m.state
+	o := *s.orders.At(order)
+	_, inside := s.usedTickets(&o)
+	for _, lines := range s.linesToRefund(&o, ticketsByOrder{order: tickets}) {
+		if lines.order == order { // the fee of add-ons that were bought here stays
+			m.applyRefund(new(s.planRefund(lines, 0, false)), true)
+		}
+	}
+	for _, t := range s.ticketsIn(order, inside&tickets) {
+		m.keepSeatOfGuest(s.eventOf(&o), t.Seat)
+	}
+}

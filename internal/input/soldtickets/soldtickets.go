@@ -1,0 +1,258 @@
+// Package soldtickets reads the tickets that another system has sold: pretix's exports as JSON, CSV and XLSX, and any table whose
+// columns the caller names. It knows nothing of an event. docs/organizers/importing.md describes the formats.
+package soldtickets
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// Ticket is one ticket or add-on of a file.
+type Ticket struct {
+	Line  int    // from 1; in JSON, the number of the ticket in the file
+	ID    string // the same in every export of the ticket
+	Order string // may be empty
+	Code  string // may be empty
+	// Buyer is the name of the order, and Attendee that on the ticket. Either may be empty.
+	Email, Buyer, Attendee string
+	Product                string
+	IsAddOn                bool               // false if the file does not say
+	SeatID                 string             // pretix's seat_guid
+	Seat                   eventspec.SeatName // Number may be a whole name, such as 104/A/10
+	PriceMinor             int64
+	State                  holdfast.ImportState
+	// MayBeDue says that the file cannot tell this suspended ticket from one that enters unpaid.
+	MayBeDue bool
+	IsInside bool
+	// Starts is the start of its date, and is zero if the file has none. Unless HasZone, only its wall clock counts.
+	Starts  time.Time
+	HasZone bool
+}
+
+// Problem says why a line cannot be imported.
+type Problem struct {
+	Line        int
+	ID, Message string
+}
+
+// File is what Read has found.
+type File struct {
+	Format          string // "pretix", or "table"
+	Tickets         []Ticket
+	Problems        []Problem // lines that are not among Tickets
+	Warnings        []string
+	UnknownStatuses []string // see Options.Statuses
+	Skipped         int      // tickets of test orders
+	// Headings has those of a table, and Columns the heading that each field was read from.
+	Headings []string
+	Columns  map[string]string
+	// ListsWholeOrders says that a ticket which is missing from its order was cancelled.
+	ListsWholeOrders bool
+}
+
+// The formats of a File.
+const (
+	Pretix = "pretix"
+	Table  = "table"
+)
+
+// Options say how to read a table that is not pretix's.
+type Options struct {
+	Currency holdfast.Currency // of the prices
+	// Columns has a heading for some of Fields, or "" for none. The others are guessed from the headings.
+	Columns map[string]string
+	// Statuses says what texts of the column status mean: one of States.
+	Statuses map[string]string
+}
+
+// UnknownNamesMax limits the unknown statuses of a file, and the products that an import asks about.
+const UnknownNamesMax = 50
+
+// ticketsMax limits the lines of a file.
+const ticketsMax = holdfast.ImportedTicketsMax
+
+var errTooLong = fmt.Errorf("a file can have %d tickets: export each date by itself", ticketsMax)
+
+// Read fails if the file as a whole cannot be read. No error, problem or warning contains a code or personal data.
+func Read(data []byte, options Options) (f *File, err error) {
+	data = bytes.TrimPrefix(data, []byte("\ufeff"))
+	if text := bytes.TrimSpace(data); bytes.HasPrefix(text, []byte("{")) {
+		f, err = readPretixJSON(text, options.Currency)
+	} else {
+		f, err = readTables(data, options)
+	}
+	if err != nil {
+		return nil, err
+	}
+	f.dropDuplicates()
+	f.warnOfSpoiledCodes()
+	return f, nil
+}
+
+// add adds a ticket, or a problem if err is not nil or a field is invalid.
+func (f *File) add(t Ticket, err error) {
+	switch {
+	case err != nil:
+	case t.ID == "":
+		err = errors.New("it has neither an id nor a code")
+	case !isLine(t.ID, idBytesMax), !isLine(t.Order, holdfast.PaymentRefBytesMax):
+		t.ID = ""
+		err = fmt.Errorf("an id has at most %d printable characters, and an order number %d", idBytesMax, holdfast.PaymentRefBytesMax)
+	case t.Code != "":
+		err = CheckCode(t.Code)
+	}
+	if err != nil {
+		f.Problems = append(f.Problems, Problem{t.Line, t.ID, err.Error()})
+	} else {
+		f.Tickets = append(f.Tickets, t)
+	}
+}
+
+// idBytesMax leaves room for the name of the source in a holdfast.Import.ID.
+const idBytesMax = holdfast.ImportIDBytesMax - SourceBytesMax - 1
+
+// SourceBytesMax limits the name of the system that a file comes from.
+const SourceBytesMax = 24
+
+func isLine(text string, bytesMax int) bool {
+	return len(text) <= bytesMax && utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
+}
+
+var scientific = regexp.MustCompile(`^\d([.,]\d+)?[Ee]\+\d+$`)
+
+const exportAgain = "export the file again, and do not open it in a spreadsheet"
+
+// CheckCode returns an error for a code that no scanner could read, or that a spreadsheet has visibly spoiled.
+func CheckCode(code string) error {
+	if scientific.MatchString(code) {
+		return errors.New("a spreadsheet has rounded its code: " + exportAgain)
+	}
+	if invalid, ok := errors.AsType[*holdfast.Error](command.ValidExternalCode(code)); ok {
+		return errors.New(invalid.Message)
+	}
+	return nil
+}
+
+// dropDuplicates makes a problem of every ticket whose id or code another one has. Either could be the wrong one.
+func (f *File) dropDuplicates() {
+	lines := map[[2]string][]int{}
+	keysOf := func(t *Ticket) (keys [][2]string) {
+		if t.Code != "" && t.State != holdfast.ImportCancelled { // a season ticket has one code for all dates
+			keys = append(keys, [2]string{"code", t.Starts.String() + t.Code})
+		}
+		return append(keys, [2]string{"id", t.ID})
+	}
+	for i := range f.Tickets {
+		for _, key := range keysOf(&f.Tickets[i]) {
+			lines[key] = append(lines[key], f.Tickets[i].Line)
+		}
+	}
+	f.Tickets = slices.DeleteFunc(f.Tickets, func(t Ticket) bool {
+		for _, key := range keysOf(&t) {
+			if same := lines[key]; len(same) > 1 {
+				other := same[0]
+				if other == t.Line {
+					other = same[1]
+				}
+				f.Problems = append(f.Problems, Problem{t.Line, t.ID, fmt.Sprintf("line %d has the same %s", other, key[0])})
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// digitsMax is how many digits of a number a spreadsheet keeps.
+const digitsMax = 15
+
+func isDigits(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
+
+func (f *File) warnOfSpoiledCodes() {
+	codes := make([]string, len(f.Tickets))
+	for i := range f.Tickets {
+		codes[i] = f.Tickets[i].Code
+	}
+	f.Warnings = append(f.Warnings, SpoiledCodes(codes)...)
+}
+
+// SpoiledCodes returns warnings of numeric codes that look right, but may have passed through a spreadsheet.
+func SpoiledCodes(codes []string) (warnings []string) {
+	long := 0
+	rounded := 0
+	lengths := map[int]bool{}
+	areNumbers := true
+	for _, code := range codes {
+		if !isDigits(code) {
+			areNumbers = areNumbers && code == ""
+			continue
+		}
+		lengths[len(code)] = true
+		if len(code) > digitsMax {
+			long++
+			if strings.Trim(code[digitsMax:], "0") == "" {
+				rounded++
+			}
+		}
+	}
+	if long > 0 && rounded == long {
+		warnings = append(warnings, "All codes of more than 15 digits end in 0, as after rounding. Compare one with its ticket, or "+exportAgain+".")
+	}
+	if areNumbers && len(lengths) > 1 {
+		warnings = append(warnings, "The codes differ in length, as if leading zeros were lost. Compare a short one with its ticket, or "+exportAgain+".")
+	}
+	return warnings
+}
+
+var amount = regexp.MustCompile(`^[^\d.,-]*(\d+|\d{1,3}(?:[.,' ]\d{3})+)(?:[.,](\d+))?[^\d.,-]*$`)
+
+// parsePrice reads 29, 29.5, 29,00 and €1,029.00. It refuses 1,029, which is 1 in some languages. An empty text is 0.
+func parsePrice(text string, currency holdfast.Currency) (int64, error) {
+	if text == "" {
+		return 0, nil
+	}
+	decimals := holdfast.CurrencyDecimals(currency)
+	if match := amount.FindStringSubmatch(text); match != nil {
+		fraction := match[2]
+		if len(fraction) < 3 { // a currency without decimals is often written with two zeros
+			fraction = strings.TrimRight(fraction, "0")
+		}
+		if len(fraction) <= decimals {
+			whole := strings.NewReplacer(".", "", ",", "", "'", "", " ", "").Replace(match[1])
+			minor, err := strconv.ParseInt(whole+fraction+strings.Repeat("0", decimals-len(fraction)), 10, 64)
+			if err == nil && minor <= eventspec.PriceMinorMax {
+				return minor, nil
+			}
+		}
+	}
+	return 0, fmt.Errorf("%.20q is not a price such as %s", text, holdfast.Money{AmountMinor: 2900, Currency: currency}.Decimal())
+}
+
+// ParseTime reads a time as in RFC 3339, with or without a zone and seconds, or as 14.03.2031 20:00. It refuses 03/04/31, which is
+// in March or in April. Without a zone, the result has the wall clock in UTC.
+func ParseTime(text string) (t time.Time, hasZone bool, _ error) {
+	plain, _, _ := strings.Cut(text, "[") // Java adds the name of the zone
+	plain = strings.Replace(plain, "T", " ", 1)
+	for _, day := range []string{"2006-01-02", "2.1.2006"} {
+		for _, clock := range []string{" 15:04:05", " 15:04"} {
+			if t, err := time.Parse(day+clock, plain); err == nil {
+				return t, false, nil
+			}
+			if t, err := time.Parse(day+clock+"Z07:00", plain); err == nil {
+				return t, true, nil
+			}
+		}
+	}
+	return t, false, fmt.Errorf("%.40q is not a time such as 2031-03-14 20:00", text)
+}

@@ -1,0 +1,31 @@
+package dashboard
+
+import (
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/input/soldtickets"
+)
+
+// This file has the pages that exchange files with other systems. Their script, import.js, calls the operations, because it sends
+// one file several times: for the dry run, and for each step of the import.
+
+func (d *Dashboard) importPage(req *request) error {
+	var page struct {
+		Fields   []soldtickets.Field
+		Sections []string // those without seats
+	}
+	page.Fields = soldtickets.Fields
+	for _, section := range req.Event.Spec.Sections {
+		if section.General() {
+			page.Sections = append(page.Sections, section.Name)
+		}
+	}
+	return req.render("import", page)
+}
+
+func (d *Dashboard) turnstilesPage(req *request) error {
+	pool, err := organizer.GetCodePool.Call(req.Context(), req.caller(), req.eventRef())
+	if err != nil {
+		return err
+	}
+	return req.render("turnstiles", pool)
+}

@@ -1,0 +1,108 @@
+package person
+
+import (
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// This file has what an organizer's marketing knows of a buyer. It is personal data, and is erased with the rest.
+
+// CampaignFields are the names of the UTM parameters, without their prefix utm_.
+var CampaignFields = [...]string{"source", "medium", "campaign", "content", "term"}
+
+const (
+	campaignValueBytesMax = 64
+	campaignBytesMax      = 400
+)
+
+// Campaign has the UTM parameters of the link by which a buyer came. The zero value has none. Values are comparable with ==.
+type Campaign struct{ query string }
+
+// ParseCampaign reads the parameters from the query of a URL. Values become lower case, and long ones are cut off.
+func ParseCampaign(query string) Campaign {
+	if !strings.Contains(query, "utm_") {
+		return Campaign{}
+	}
+	given, _ := url.ParseQuery(query) // what cannot be read is left out
+	kept := url.Values{}
+	for _, field := range CampaignFields {
+		value := strings.ToLower(strings.TrimSpace(given.Get("utm_" + field)))
+		value = strings.TrimSpace(strings.ToValidUTF8(value[:min(len(value), campaignValueBytesMax)], ""))
+		if value != "" && printable(value) {
+			kept.Set("utm_"+field, value)
+		}
+		if len(kept.Encode()) > campaignBytesMax {
+			kept.Del("utm_" + field)
+		}
+	}
+	return Campaign{kept.Encode()}
+}
+
+// Query is the inverse of ParseCampaign. It has only characters that a cookie may have.
+func (c Campaign) Query() string { return c.query }
+
+// Values returns the value of each of CampaignFields, or "".
+func (c Campaign) Values() (values [len(CampaignFields)]string) {
+	given, _ := url.ParseQuery(c.query)
+	for i, field := range CampaignFields {
+		values[i] = given.Get("utm_" + field)
+	}
+	return values
+}
+
+// Consent is a buyer's opt-in to marketing. It is zero if they have given none. The shard knows whether it was withdrawn: see
+// holdfast.Order.ConsentWithdrawnAt.
+type Consent struct {
+	AtMs    int64  // Unix milliseconds
+	Wording string // of the box that they have ticked, in their language
+}
+
+// wordingBytesMax has room for the label of any question.
+const wordingBytesMax = utf8.UTFMax * 255
+
+// ConsentIn returns the consent that some answers give now. translate returns a label as the buyer has read it.
+func ConsentIn(answers Answers, spec *eventspec.Spec, translate func(string) string, now time.Time) Consent {
+	q := spec.MarketingQuestion()
+	if q == nil || !slices.Contains(answers.All(), Answer{Question: q.ID, Value: Yes}) {
+		return Consent{}
+	}
+	wording := translate(q.Label)
+	return Consent{AtMs: now.UnixMilli(), Wording: strings.ToValidUTF8(wording[:min(len(wording), wordingBytesMax)], "")}
+}
+
+// WithdrawConsent records on each of an address's orders with an organization that its consent to marketing is withdrawn. It
+// reads no personal data, so any frontend can call it. It sends the commands with sender. It is safe to repeat.
+func WithdrawConsent(ctx context.Context, c, sender *client.Client, organization string, address holdfast.EmailHash) error {
+	if address == (holdfast.EmailHash{}) {
+		return nil
+	}
+	request := func(before holdfast.EventID) query.AddressRequest {
+		return query.AddressRequest{EventsRequest: query.EventsRequest{Organization: organization, Before: before},
+			EmailHashes: []holdfast.EmailHash{address}}
+	}
+	for e, err := range conn.EventsWithOrders(ctx, c, query.EventsOfAddress, request) {
+		if err != nil {
+			return err
+		}
+		for o, err := range c.OrdersOf(ctx, e.Ref(), address) {
+			if err == nil && o.ConsentWithdrawnAt.IsZero() {
+				err = conn.Of(sender).Send(ctx, e.Ref(), &command.WithdrawConsent{Order: o.ID})
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,158 @@
+package refmodel
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// Few ids and codes, so that they meet.
+var (
+	importIDs     = []string{"old:1", "old:2", "old:3", "old:4"}
+	externalCodes = []string{"code-1", "code-2", "code-3", "code-4", "code-5", "code-6", "code-7", "code-8"}
+)
+
+func drawImport(t *dice, id string, states ...holdfast.ImportState) (_ holdfast.Import, code string) {
+	if often(t, "with a code", 3, 4) {
+		code = one(t, "code", externalCodes...)
+	}
+	states = append(states, holdfast.ImportValid, holdfast.ImportDue, holdfast.ImportSuspended)
+	return holdfast.Import{ID: id, PriceMinor: one[int64](t, "price", 0, 2900), State: one(t, "state", states...)}, code
+}
+
+func (d *driver) importOrder(t *dice, h command.Header, e *modelEvent) command.Command {
+	c := &command.ImportOrder{Header: h, Order: holdfast.NewImportedOrderID(e.id, time.Unix(7, 0), h.ID), Reference: "OLD",
+		Email: often(t, "email", 1, 4)}
+	if often(t, "with a buyer", 1, 2) {
+		c.Person = []byte("buyer")
+		c.EmailHash = holdfast.EmailHash{1}
+	}
+	for range one(t, "tickets", 1, 1, 2, 3) {
+		ticket := command.ImportedTicket{Seat: drawUnit(t, e), Type: one[holdfast.PriceTypeIndex](t, "type", 0, 0, 0, 0, 1)}
+		ticket.Import, ticket.Code = drawImport(t, one(t, "id", importIDs...))
+		ticket.AnyInSection = int(ticket.Seat) < len(e.units) && e.isGeneralAdmission(ticket.Seat)
+		c.Tickets = append(c.Tickets, ticket)
+		if c.Validate() != nil {
+			c.Tickets = c.Tickets[:len(c.Tickets)-1]
+		}
+	}
+	return c
+}
+
+func (d *driver) updateImport(t *dice, h command.Header, e *modelEvent) command.Command {
+	id := one(t, "id", importIDs...)
+	if known := e.ticketsWhere(func(t *modelTicket) bool { return t.Import.ID != "" }); len(known) > 0 && often(t, "known", 7, 8) {
+		id = one(t, "ticket", known...).Import.ID
+	}
+	c := &command.UpdateImport{Header: h}
+	c.Import, c.Code = drawImport(t, id, holdfast.ImportCancelled)
+	return c
+}
+
+func (d *driver) addToCodePool(t *dice, h command.Header, _ *modelEvent) command.Command {
+	c := &command.AddToCodePool{Header: h}
+	for range one(t, "codes", 1, 3, 6) {
+		c.Codes = append(c.Codes, one(t, "code", externalCodes...))
+	}
+	return c
+}
+
+func (d *driver) withdrawConsent(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.WithdrawConsent{Header: h, Order: d.holdOf(t, e, isOrder).id.Order()}
+}
+
+func (e *modelEvent) refOf(t *modelTicket, version uint32) holdfast.TicketRef {
+	h := e.orderOf(t)
+	return holdfast.TicketRef{Order: h.shortCode(), Number: t.Number, Event: e.id, Check: h.id.Order().Check(), Version: version}
+}
+
+func (r *reader) compareExternalTickets(e *modelEvent) {
+	var want []holdfast.ExternalTicket
+	for _, t := range e.ticketsWhere(func(t *modelTicket) bool { return t.Import.ID != "" || len(t.codes) > 0 }) {
+		want = append(want, holdfast.ExternalTicket{Ref: e.refOf(t, t.Version), Import: t.Import, Seat: t.Seat, ImportedSeat: t.importedSeat,
+			Codes: t.codes, Ended: !slices.Contains(e.orderOf(t).order.openTickets(), t), Used: t.isUsed()})
+	}
+	wantAnswer(r, e.id, query.ExternalTickets, query.None{}, want)
+}
+
+// compareExternalCode leaves out the codes that several other dates have, of which the shard may name any.
+func (r *reader) compareExternalCode(e *modelEvent) {
+	for _, code := range externalCodes {
+		var want holdfast.TicketRef
+		dates := filter(r.model.datesOf(e), func(date *modelEvent) bool { return date.knowsCode(code) })
+		if e.knowsCode(code) {
+			dates = []*modelEvent{e}
+		}
+		for _, date := range dates {
+			for _, t := range date.ticketsWhere(func(t *modelTicket) bool { return t.hasCode(code) }) {
+				want = date.refOf(t, filter(t.codes, func(c holdfast.ExternalCode) bool { return c.Code == code })[0].Version)
+			}
+		}
+		if len(dates) < 2 {
+			wantAnswer(r, e.id, query.ExternalCode, query.ExternalCodeRequest{Readings: []string{"other", code}}, want)
+		}
+	}
+}
+
+func (r *reader) compareCodePool(e *modelEvent) {
+	want := holdfast.CodePool{Available: len(e.pool)}
+	for _, h := range e.orders {
+		want.Waiting += len(h.ticketsWithoutCode())
+	}
+	wantAnswer(r, e.id, query.CodePool, query.None{}, want)
+}
+
+// importedIn sums up what other sellers have sold.
+func importedIn(e *modelEvent) (sum view.Imported) {
+	for _, t := range e.ticketsWhere(func(t *modelTicket) bool { return t.Import.ID != "" && t.Import.State != holdfast.ImportCancelled }) {
+		if t.Refunded {
+			sum.RefundedMinor += t.Import.PriceMinor
+			continue
+		}
+		sum.AmountMinor += t.Import.PriceMinor
+		sum.Tickets += count([]*modelTicket{t}, isAdmission)
+	}
+	return sum
+}
+
+// directedImports takes a seat from the box office's basket, and goes to each limit of imports and codes.
+func directedImports(t *dice, reached reachedPairs) {
+	limits := fsm.DefaultLimits()
+	limits.ImportedTicketsMax = 2
+	limits.CodePoolMax = 2
+	limits.ExternalCodesMax = holdfast.ExternalCodesPerTicketMax + 3
+	d := newDriver(t, fsm.Config{Limits: limits}, reached)
+	send := func(want holdfast.Outcome, c command.Command) { d.expect(t, want, 1, c) }
+	send(holdfast.OK, &command.PutEvent{Spec: eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "free"}},
+		Sections: []eventspec.Section{{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 4}}}}}})
+	send(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
+	basket := &command.StaffHold{
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{0}}},
+	}
+	send(holdfast.OK, basket)
+	origin := func(seat holdfast.SeatIndex) holdfast.Import {
+		return holdfast.Import{ID: importIDs[seat], State: holdfast.ImportValid}
+	}
+	for seat, want := range []holdfast.Outcome{holdfast.OK, holdfast.OK, holdfast.EventConflict} {
+		send(want, &command.ImportOrder{Order: holdfast.NewImportedOrderID(1, time.Unix(int64(seat), 0), [16]byte{}),
+			Tickets: []command.ImportedTicket{{Import: origin(holdfast.SeatIndex(seat)), Seat: holdfast.SeatIndex(seat)}}})
+	}
+	send(holdfast.HoldReleased, &command.StaffHold{Hold: holdfast.HoldID(basket.ID), Selections: basket.Selections})
+
+	for i := range holdfast.ExternalCodesPerTicketMax {
+		send(holdfast.OK, &command.UpdateImport{Import: origin(0), Code: fmt.Sprint("changed-", i)})
+	}
+	send(holdfast.EventConflict, &command.UpdateImport{Import: origin(0), Code: "once more"})
+	send(holdfast.EventConflict, &command.AddToCodePool{Codes: externalCodes[:3]})
+	send(holdfast.OK, &command.AddToCodePool{Codes: externalCodes[:2]})
+	send(holdfast.OK, &command.AddToCodePool{Codes: externalCodes[:3]})
+	send(holdfast.EventConflict, &command.UpdateImport{Import: origin(1), Code: "one too many"})
+	d.restore(t)
+}
