@@ -246,9 +246,9 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	sam.untilText("the colleague sees the show", "main", "3 dates")
 
 	buyer := visit(t, site, phone)
-	buyer.openUntil(shop, "the logo and all dates", showsLogo+` && document.querySelectorAll('#dates a').length === 2`)
+	buyer.openUntil(shop, "the logo and all dates", showsLogo+` && document.querySelectorAll('.tour a').length === 3`)
 	buyer.check("editor-8-shop")
-	second := eval[string](buyer, `document.querySelector('#dates a').pathname.slice('/e/'.length)`)
+	second := eval[string](buyer, `document.querySelectorAll('.tour a')[1].pathname.slice('/e/'.length)`)
 	if want := "the-lighthouse-keeper-" + day(91, "")[:10] + "-1930"; second != want {
 		t.Errorf("the next date is %s, want %s", second, want)
 	}
@@ -293,11 +293,12 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.look("order-refund")
 	o.press("#confirm-refund button", "History")
 	o.look("order-history")
+	o.click(".switcher summary")
 	o.press(`header a[href$="/dates"]`, "Total, excluding cancelled dates")
 	o.look("all-dates")
 	o.press(`header a[href$="/ledger"]`, "not for the books")
 	o.look("ledger")
-	o.press(`header a[href="/dashboard/orders"]`, "Find an order")
+	o.press(`header a[href="/dashboard/orders"]`, "Latest orders")
 	o.fill("query", "ADA")
 	o.press("#search button", "Ada Lovelace")
 	o.look("search")
