@@ -63,7 +63,7 @@ func BenchmarkClaimsDuringAnImport(b *testing.B) {
 	stand := eventspec.Section{Name: "Stand", Tier: eventspec.TierOf(0)}
 	file := bytes.NewBufferString("id,order,code,email,name,section,row,seat,price\n")
 	for row := range rows {
-		stand.Rows = append(stand.Rows, eventspec.Row{Label: fmt.Sprint(row + 1), Seats: seatsPerRow})
+		stand.Rows = append(stand.Rows, eventspec.Row{Label: fmt.Sprint(row + 1), First: 1, Seats: seatsPerRow})
 		for seat := range seatsPerRow {
 			n := row*seatsPerRow + seat
 			fmt.Fprintf(file, "t%d,o%d,%s,fan%[2]d@example.org,Fan %[2]d,Stand,%[4]d,%d,49.50\n", n, n/2, rand.Text(), row+1, seat+1)
