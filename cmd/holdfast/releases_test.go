@@ -174,6 +174,7 @@ func keepShop(t *testing.T, release string) {
 	dir := t.TempDir()
 	run := func(line string) string { return onFolder(t, dir, line) }
 	sell := func(line string) (code string) { return find(t, `"code": "(\w+)"`, run("order sell "+line+" -o json")) }
+	const imported = "id,code,email,seat,price\n1,K7Q2-99XB,grace@example.org,Stalls/D/4,32.00\n"
 	s := startServe(t, dir, "--listen", "127.0.0.1:0", "--backup-to", "none")
 	owner := newSurfer(t)
 	s.setUp(owner)
@@ -190,6 +191,9 @@ func keepShop(t *testing.T, release string) {
 	run("order refund tour-kiel " + cash + " --ticket 3 --by cash")
 	invoice := sell("tour-turku --best 2 --by invoice")
 	run("order mark-paid tour-turku " + invoice + " --amount 50.00")
+	run("order import tour-kiel --file " + tempFile(t, imported+"2,M4T8-21ZC,hugo@example.org,Stalls/D/5,32.00\n"))
+	run("turnstile add-codes tour-turku --file " + tempFile(t, "4000017\n4000024\n4000031\n4000048\n4000055\n4000062\n"))
+	run("report deduct tour-kiel --name Royalties --percent 4.2")
 	run("event cancel " + exampleEvent + " --text Storm. --yes")
 	run("event progress " + exampleEvent + " --wait")
 	awaitPayments(t, dir)
@@ -215,6 +219,8 @@ func keepShop(t *testing.T, release string) {
 	facts.UsedCode = find(t, `"code": "(HF\w+)"`, run("order tickets tour-kiel "+cash+" -o json"))
 	facts.UnusedCode = find(t, `"code": "(HF\w+)"`, run("order tickets tour-kiel "+facts.Order+" -o json"))
 	run("checkin scan tour-kiel " + facts.UsedCode)
+	run("order import tour-kiel --file " + tempFile(t, imported+"2,P9W3-57HD,hugo@example.org,Stalls/D/5,32.00\n"))
+	run("checkin scan tour-kiel K7Q2-99XB")
 	awaitPayments(t, dir)
 
 	year := time.Now().Format("2006")
@@ -224,12 +230,14 @@ func keepShop(t *testing.T, release string) {
 		"report statement tour-kiel", "report receipts " + year, "report ledger " + year,
 		"order history tour-kiel " + cash, "order history tour-turku " + invoice, "checkin list tour-kiel",
 		"report orders " + exampleEvent, "code list tour-kiel", "venue list --organization theatre-d-ete", "user list",
+		"turnstile list tour-kiel", "turnstile list tour-turku", "turnstile pool tour-turku",
 	} {
 		facts.Outputs[line] = outputOf(t, dir, line)
 	}
 	for _, month := range facts.Outputs["report ledger "+year] {
 		delete(month.(map[string]any), "state") // the month will close
 	}
+	delete(facts.Outputs["report statement tour-kiel"][0].(map[string]any), "at")
 	s.stop()
 
 	text, err := json.MarshalIndent(facts, "", " ")
