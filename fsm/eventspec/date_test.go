@@ -71,6 +71,10 @@ func TestADatesOnSaleTakesItsPresaleAlong(t *testing.T) {
 		"[0 0 0] 50-0 98-0": func(s *Spec) {
 			s.Phases = []Phase{{Name: "a", Opens: beforeStart(80)}, {Name: "door", Opens: beforeStart(2)}}
 		},
+		"[0 0 0] 40-50 50-0": func(s *Spec) {
+			s.Phases = []Phase{{Name: "a", Opens: beforeStart(90), Closes: beforeStart(80), Audience: ForCodes},
+				{Name: "b", Opens: beforeStart(80)}}
+		},
 		"[48 49 50]": func(s *Spec) {
 			s.Queue = QueueRules{Enabled: true, OpensMs: 8 * hour, DrawMs: 9 * hour, SaleMs: 10 * hour}
 		},

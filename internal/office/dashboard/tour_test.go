@@ -57,6 +57,7 @@ func TestAHoldForOneNightLeavesTheOthersOnSale(t *testing.T) {
 func TestAStandingHoldGetsOnlyAvailableTickets(t *testing.T) {
 	t.Parallel()
 	b := newSite(t).as(holdfast.RoleOwner)
+	b.form(gala+"/edit/seats").send("standing.name", "Floor", "standing.capacity", "0").is(422, "give a number from 1 to")
 	b.form(gala+"/edit/seats").send("standing.name", "Floor", "standing.capacity", "6").confirm()
 	b.sell(23, 24, 25)
 	add := func(quantity string) *form {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -320,6 +321,17 @@ func TestCampaignsAndConsent(t *testing.T) {
 	list().WantText("ben@").WantNoText("ada@")
 	visitor.Get(c.Frontend, c.Link(first)).WantNoText("/unsubscribe")
 	c.Owner.Get(c.Frontend, "/dashboard/events/first/orders/"+first+"/customer").WantText("Withdrawn on", "Send me news")
+	// Staff correct his address, and then he does.
+	c.api("POST", "/orders/"+ben+"/buyer", organizer.BuyerChange{Email: "ben@example.com"}).Want(200)
+	order := webtest.MustOrder(t, ben)
+	contact, err := c.Vault.ChangeEmail(t.Context(), c.Cluster.Client, c.Dates[0], order, email.MustParse("ben@example.net"))
+	if err == nil {
+		err = c.Cluster.Client.EmailOrder(t.Context(), c.Dates[0], order, contact)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	list().WantText("ben@example.net").WantNoText("ben@example.org")
 	c.api("POST", "/orders/"+ben+"/unsubscribe", nil).Want(200).WantText("withdrawn_at")
 	buy("", "ada@example.org", "yes")
 	list().WantText("ada@").WantNoText("ben@")
