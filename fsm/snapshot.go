@@ -358,6 +358,7 @@ func New(cfg Config) *Machine {
 			orderIndex:      orderindex.New(),
 		},
 	}
+	m.unmetWishes = map[waitlistWish]bool{}
 	m.listingChanges = &changelog.Log{}
 	m.listingVersions = map[holdfast.EventID]listingVersion{}
 	m.rebuildDerived(everything)

@@ -3,7 +3,6 @@ package fsm
 import (
 	"cmp"
 	"encoding/binary"
-	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -203,6 +202,8 @@ func (m *Machine) makeWaitlistOffers() {
 const (
 	// unmetWishesMax is how many wishes that could not be met a pass remembers, so that it need not search for them again.
 	unmetWishesMax = 64
+	// waitlistEntrySteps is the cost of looking at an entry. Those of a full waitlist take half of a pass's steps.
+	waitlistEntrySteps = 4
 	// The pass stops after seating.StepsMax, but each offer that it makes allows offerSteps more. So a pass costs a
 	// constant and a share for each hold, and thousands of released seats still go to the waitlist first.
 	offerSteps = seating.StepsMax / holdfast.UnitsPerHoldMax
@@ -214,7 +215,7 @@ func (m *Machine) offerUnits(e *event) {
 	if !m.state.isOpenTo(e, pathWaitlistOffer) {
 		return
 	}
-	m.unmetWishes = m.unmetWishes[:0]
+	clear(m.unmetWishes)
 	var passedOver map[holdfast.Trait]bool // networks that are at their limit
 	available := e.units.OnSale()[holdfast.Available]
 	if e.spec.Accessible.Allocation != holdfast.Public { // wheelchair spaces are not on general sale
@@ -224,14 +225,13 @@ func (m *Machine) offerUnits(e *event) {
 	withheld := m.searches.withheld(e)
 	steps := withheld
 	for i := 0; i < len(e.waitlist) && available > 0; {
-		entry := *m.state.waitlist.At(e.waitlist[i])
-		if steps > seating.StepsMax || room.othersWaitBefore(&entry) {
+		entry := m.state.waitlist.At(e.waitlist[i])
+		if steps > seating.StepsMax || room.othersWaitBefore(entry) {
 			break
 		}
-		steps += 1 + len(m.unmetWishes)/8
+		steps += waitlistEntrySteps
 		network := entry.Traits[holdfast.Network]
-		if uint32(entry.Count) > available || passedOver[network] || slices.Contains(m.unmetWishes, entry.waitlistWish) ||
-			!entry.isPossible(e) {
+		if uint32(entry.Count) > available || passedOver[network] || m.unmetWishes[entry.waitlistWish] || !entry.isPossible(e) {
 			i++
 			continue
 		}
@@ -250,16 +250,17 @@ func (m *Machine) offerUnits(e *event) {
 		case outcome == holdfast.NetworkAtLimit:
 			passedOver[network] = true
 		case outcome != holdfast.OK && len(m.unmetWishes) < unmetWishesMax:
-			m.unmetWishes = append(m.unmetWishes, entry.waitlistWish)
+			m.unmetWishes[entry.waitlistWish] = true
 		}
-		if outcome != holdfast.OK || m.exceedsTierLimitOfMailbox(e, &entry) {
+		if outcome != holdfast.OK || m.exceedsTierLimitOfMailbox(e, entry) {
 			i++
 			continue
 		}
-		m.makeOffer(e, entry.Buyer, entry.Offer)
-		m.setOfferedTo(&entry)
-		m.removeFromWaitlist(e, entry.Buyer)
-		available -= uint32(entry.Count)
+		offered := *entry // the entry ends
+		m.makeOffer(e, offered.Buyer, offered.Offer)
+		m.setOfferedTo(&offered)
+		m.removeFromWaitlist(e, offered.Buyer)
+		available -= uint32(offered.Count)
 		steps = max(steps-offerSteps, withheld)
 	}
 	e.AtLimit.PassedOver = passedOver != nil

@@ -48,6 +48,8 @@ func TestTheSearchReachesEveryKindOfCommand(t *testing.T) {
 			t.Errorf("the search has not tried %q", want)
 		case found[at].By != byVisitor && found[at].Answer != "ok":
 			t.Errorf("%+v", found[at])
+		case want == "release, with a full waitlist" && found[at].MemoryMB > 1:
+			t.Errorf("a pass through the waitlist allocates for each entry: %+v", found[at])
 		}
 	}
 }
