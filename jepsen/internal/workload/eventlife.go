@@ -209,14 +209,16 @@ func (l *life) dispute(p purchase) {
 	}
 }
 
-// joinWaitlist has two people wait for two seats. The first leaves again. It returns the id of the second's offer.
+// joinWaitlist has three people wait for two seats. The first leaves again, and staff remove the second. It returns the id of
+// the third's offer.
 func (l *life) joinWaitlist() (offer holdfast.HoldID) {
-	for person := range byte(2) {
+	for person := range byte(3) {
 		offer = holdfast.NewOfferID(l.event.ID, l.Began, [6]byte{1 + person})
 		l.send(holdfast.OK, &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1 + person}}, Count: 2, WithoutQueueEntry: true, Offer: offer,
 			Person: []byte("an encrypted address")})
 	}
 	l.send(holdfast.OK, &command.LeaveWaitlist{Buyer: holdfast.QueueKey{1}.Buyer()})
+	l.send(holdfast.OK, &command.RemoveFromWaitlist{Entry: 2})
 	return offer
 }
 
