@@ -101,8 +101,12 @@ func (s *state) sharesOf(o *orderRecord, q *eventspec.Quote, entry *entryRecord,
 func (a taxedSums) signedPart(minor int64, q *eventspec.Quote) taxedSums {
 	var zero taxedSums
 	if minor < 0 {
-		return zero.minus(zero.minus(a).signedPart(-minor, q))
+		return zero.minus(zero.minus(a).positivePart(-minor, q))
 	}
+	return a.positivePart(minor, q)
+}
+
+func (a taxedSums) positivePart(minor int64, q *eventspec.Quote) taxedSums {
 	for c := range a {
 		if a[c].Minor <= 0 {
 			a[c] = taxedSum{}
