@@ -350,7 +350,8 @@ func (w *pacerWorld) compare() {
 		isFirst := !slices.ContainsFunc(left, func(other *pacedEmail) bool { return other.priority <= e.priority })
 		hasRoom := len(w.connected) < m.connections && !now.Before(m.pauseEnd())
 		mayBegin := m.isExempt(e.priority) || isFirst && hasRoom
-		mayBePaced := !m.isExempt(e.priority) && m.cause == nil && now.Before(m.mayPaceUntil)
+		lastGap := m.mayPaceUntil.Sub(m.failingSince) >> 16 // it may have begun just before the pacing ends
+		mayBePaced := !m.isExempt(e.priority) && m.cause == nil && now.Before(m.mayPaceUntil.Add(lastGap))
 		postponed, isPostponed := errors.AsType[*payment.Postponed](e.result)
 		switch {
 		case !now.Before(e.deadline):
