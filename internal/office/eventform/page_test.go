@@ -422,7 +422,7 @@ func (p *page) meantFacts() (facts, error) {
 		if event.Capacity() == 0 {
 			return nil, fmt.Errorf("%s has no tickets", event.Name)
 		}
-		if len(file.Dates) == 0 || slices.Contains(datesOnOwnPlan(file), event.Name) {
+		if len(file.Dates) == 0 || slices.Contains(p.chosenDates(), event.Name) {
 			err = cmp.Or(err, want.setQuantities(event.Name, entries(m.file, "allocations")))
 		}
 	}
@@ -434,7 +434,7 @@ func (p *page) chosenDates() []string {
 	if offered := datesOnOwnPlan(p.stored); len(offered) == 1 {
 		return offered
 	}
-	return p.posted[p.cards[0].Rows[0].Inputs[0].Name]
+	return p.posted["for_dates"]
 }
 
 // facts has all that describes some events, by path. Of standing tickets it has only how many each allocation has.
