@@ -54,14 +54,15 @@ func wantSweeps(t *testing.T, c *client.Client, erased ...int) {
 	}
 }
 
-// answering returns a client whose calls with an answer of type A go to answer instead of a node.
+// answering returns a client on which answer changes a node's answers of type A, or turns them into errors.
 func answering[A any](cluster *testcluster.Cluster, answer func(A) error) *client.Client {
 	intercept := func(ctx context.Context, method string, q, a any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker,
 		opts ...grpc.CallOption) error {
-		if a, ok := a.(A); ok {
+		err := invoke(ctx, method, q, a, cc, opts...)
+		if a, ok := a.(A); ok && err == nil {
 			return answer(a)
 		}
-		return invoke(ctx, method, q, a, cc, opts...)
+		return err
 	}
 	return cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(intercept)))
 }
