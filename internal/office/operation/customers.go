@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -13,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
-	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -30,8 +31,10 @@ func init() {
 	handle(organizer.ExportMailingList, exportMailingList)
 }
 
-// customerOrdersMax limits organizer.Customer.Orders.
-const customerOrdersMax = 1000
+const (
+	customerOrdersMax    = 1000 // limits organizer.Customer.Orders
+	customerEventsAtOnce = 16
+)
 
 func getCustomer(c *Call, in *organizer.OrderRef) (out organizer.Customer, _ error) {
 	named, err := c.Order(in.Order)
@@ -50,22 +53,54 @@ func getCustomer(c *Call, in *organizer.OrderRef) (out organizer.Customer, _ err
 	if err != nil {
 		return out, err
 	}
-	for _, listed := range events {
-		e, err := c.DataClient.Event(c, listed.Ref())
+	for some := range slices.Chunk(events, customerEventsAtOnce) {
+		found := make([]customerEvent, len(some))
+		err := parallel.Each(len(some), func(i int) error { return found[i].read(c, some[i].Ref(), named.Person.Email) })
 		if err != nil {
 			return out, err
 		}
-		finder := ordersearch.Finder{Event: &e, Client: c.DataClient, Vault: c.Vault}
-		for match, err := range finder.LookUp(c, out.Email) {
-			if out.HasMore = len(out.Orders) == customerOrdersMax; out.HasMore || err != nil {
-				return out, err
-			}
-			if match.Order.Person.Email == named.Person.Email { // and not a friend's order, of which they hold a ticket
-				addToCustomer(&out, &e, &match.Order)
+		for i := range found {
+			for _, o := range found[i].orders {
+				if out.HasMore = len(out.Orders) == customerOrdersMax; out.HasMore {
+					return out, nil
+				}
+				addToCustomer(&out, &found[i].event, &o)
 			}
 		}
 	}
 	return out, nil
+}
+
+// customerEvent is an event with a customer's orders in it.
+type customerEvent struct {
+	event  view.Event
+	orders []report.Order
+}
+
+// read stops after one order more than customerOrdersMax. It leaves out orders whose buyer is erased.
+func (e *customerEvent) read(c *Call, ref holdfast.EventRef, address email.Address) error {
+	for o, err := range c.DataClient.OrdersOf(c, ref, c.Vault.EmailHash(c.Event.Spec.Organization, address)) {
+		if err != nil {
+			return err
+		}
+		if e.orders = append(e.orders, report.Order{Order: o}); len(e.orders) > customerOrdersMax {
+			break
+		}
+	}
+	err := parallel.Do(
+		func() (err error) { // after the orders, so it has all their seats
+			e.event, err = c.DataClient.Event(c, ref)
+			return err
+		},
+		func() error {
+			return parallel.Each(len(e.orders), func(i int) (err error) {
+				o := &e.orders[i]
+				o.Person, _, err = c.Vault.Lookup(c, person.StoreOf(c.DataClient), ref, o.ID.Hold())
+				return err
+			})
+		})
+	e.orders = slices.DeleteFunc(e.orders, func(o report.Order) bool { return o.Person.Email != address })
+	return err
 }
 
 func addToCustomer(customer *organizer.Customer, e *view.Event, o *report.Order) {

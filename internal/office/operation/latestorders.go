@@ -36,18 +36,22 @@ func (s *orderSearch) latest(ctx context.Context) (out organizer.FoundOrders, er
 	} else {
 		orders, err = s.latestOfAll(ctx, &out)
 	}
-	out.Items = []organizer.FoundOrder{}
-	dates := map[holdfast.EventID]*view.Event{}
-	for _, o := range orders {
-		if err != nil || hasPurchase(out.Items, o.PurchaseID()) {
-			continue
-		}
-		c := *s.Call
-		c.Event = o.event
-		var item organizer.FoundOrder
-		item, err = c.foundOrder(o.Order, dates)
-		out.Items = append(out.Items, item)
+	if err != nil {
+		return out, err
 	}
+	isListed := map[holdfast.OrderID]bool{} // a purchase appears once, with its latest order
+	orders = slices.DeleteFunc(orders, func(o latestOrder) bool {
+		wasListed := isListed[o.PurchaseID()]
+		isListed[o.PurchaseID()] = true
+		return wasListed
+	})
+	out.Items = make([]organizer.FoundOrder, len(orders))
+	err = parallel.Each(len(orders), func(i int) (err error) {
+		c := *s.Call
+		c.Event = orders[i].event
+		out.Items[i], err = c.foundOrder(orders[i].Order, map[holdfast.EventID]*view.Event{})
+		return err
+	})
 	return out, err
 }
 

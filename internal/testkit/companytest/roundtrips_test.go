@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
@@ -135,15 +136,23 @@ func (f *farSite) checkPages() {
 
 // slowerPages has the pages that can need more than three round trips, because each read names what the next one asks for.
 var slowerPages = map[string]int{
-	"/dashboard/":                           5, // session, list, events, sales by day, titles of past shows
-	"/dashboard/orders":                     4, // session, events with orders, their latest orders, keys
-	"/dashboard/events/*/review":            4, // session, groups, their members' ciphertexts, keys
-	"/dashboard/events/*/review/*":          4, // the same
-	"/dashboard/events/*/orders/*":          4, // only with a transferred ticket: session, purchase, its holder's ciphertext, key
-	"/dashboard/events/*/orders/*/tickets":  4, // session, buyer's ciphertext, key, the command that records the printout
-	"/dashboard/events/*/orders/*/customer": 8, // the order and its buyer, the address's events, and in each its orders and their buyers
-	"/dashboard/events/*/edit/codes":        4, // only for a draft or a show: name, event, the show's file, codes
-	"/dashboard/events/*/edit/file":         4, // the same: the event is read again with the owner's rights
+	"/dashboard/":                    5, // session, list, events, sales by day, titles of past shows
+	"/dashboard/orders":              4, // session, events with orders, their latest orders, keys
+	"/dashboard/events/*/review":     4, // session, groups, their members' ciphertexts, keys
+	"/dashboard/events/*/review/*":   4, // the same
+	"/dashboard/events/*/orders/*":   4, // only with a transferred ticket: session, purchase, its holder's ciphertext, key
+	"/dashboard/events/*/edit/codes": 4, // only for a draft or a show: name, event, the show's file, codes
+	"/dashboard/events/*/edit/file":  4, // the same: the event is read again with the owner's rights
+
+	// Only the long form opens these pages of every event and order, and so meets their slowest cases.
+	"/dashboard/events/*/orders":               soak.Pick(3, 5), // with an exchanged order: then its purchase, and the other dates
+	"/dashboard/events/*/orders/*/change":      soak.Pick(3, 4), // with a transferred ticket, as for the order's page
+	"/dashboard/events/*/orders/*/reseat":      soak.Pick(3, 4), // the same
+	"/dashboard/events/*/orders/*/tickets":     soak.Pick(4, 5), // the order's page, and the command that records the printout
+	"/dashboard/events/*/orders/*/tickets.pdf": soak.Pick(0, 4), // it is a page only if it is refused
+	"/dashboard/events/*/orders/*/customer":    soak.Pick(7, 8), // the order, the address's events, their orders and buyers
+	"/dashboard/events/*/waitlist":             soak.Pick(3, 4), // with entries: session, the list, their ciphertexts, keys
+	"/dashboard/events/*/preview":              soak.Pick(3, 4),
 }
 
 var variablePart = regexp.MustCompile(`(/o|/events|/orders|/review)/[^/]+`)
