@@ -104,6 +104,7 @@ func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
 
 	e.saleState = holdfast.SaleClosed
 	e.topicRecords = topicRecords{Refusals: e.Refusals, Cashiers: e.Cashiers} // its scans stay, and name their authors
+	e.indexExternal()
 	m.state.touchRecord(e)
 	e.show = nil
 	e.overrides = nil

@@ -105,7 +105,7 @@ func directedHouseSeat(t *dice, reached reachedPairs) {
 	must(t, "insist", d.send(t, &command.CancelInvoice{Header: d.header(1), Order: unpaid, EvenIfUsed: true}), holdfast.OK)
 }
 
-func TestADeletedDraftKeepsTheAuthorsOfItsScans(t *testing.T) {
+func TestADeletedDraftKeepsTheAuthorsOfItsScansAndNoCodePool(t *testing.T) {
 	dice := newDice(t, 0)
 	d := newDriver(dice, fsm.Config{}, reachedPairs{})
 	spec := drawSpec(dice, 1)
@@ -115,6 +115,8 @@ func TestADeletedDraftKeepsTheAuthorsOfItsScans(t *testing.T) {
 		d.expect(dice, holdfast.OK, 1, &command.Scan{Scan: holdfast.ScanID{1, number}, Door: "North",
 			Ticket: holdfast.TicketRef{Order: 1, Number: 1}})
 	}
+	d.expect(dice, holdfast.OK, 1, &command.AddToCodePool{Codes: externalCodes[:2]})
+	d.expect(dice, holdfast.OK, 1, &command.PutDeduction{Deduction: holdfast.Deduction{Name: "Rent", AmountMinor: 100}})
 	d.expect(dice, holdfast.OK, 1, &command.DeleteEvent{})
 	d.restore(dice)
 }

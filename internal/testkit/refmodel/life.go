@@ -267,6 +267,8 @@ func (m *model) deleteEvent(e *modelEvent, _ *command.DeleteEvent) holdfast.Outc
 	m.touchRecord(e)
 	e.overrides = nil
 	clear(e.decisions)
+	e.deductions = nil
+	e.pool = nil
 	next := e.spec.Deleted()
 	e.codes, _ = e.codesAfter(&next, true)
 	e.sale = holdfast.SaleClosed
