@@ -6,6 +6,7 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -179,5 +180,14 @@ func TestTheLargestResultFits(t *testing.T) {
 	var back command.Result
 	if rest, err := command.DecodeResult(r.Append(nil), &back); err != nil || len(rest) != 0 || !sameResult(&r, &back) {
 		t.Errorf("%+v: %v", back, err)
+	}
+}
+
+func TestTheReasonOfAResultIsLimited(t *testing.T) {
+	for size, fits := range map[int]bool{command.ReasonBytesMax: true, command.ReasonBytesMax + 1: false} {
+		r := command.Result{Outcome: holdfast.EventConflict, Field: "title", Reason: strings.Repeat("a", size)}
+		if _, err := command.DecodeResult(r.Append(nil), new(command.Result)); (err == nil) != fits {
+			t.Errorf("a reason of %d bytes: %v", size, err)
+		}
 	}
 }
