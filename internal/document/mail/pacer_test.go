@@ -103,8 +103,10 @@ func TestEmailsLeaveAtTheServersRateAndUrgentOnesFirst(t *testing.T) {
 				p := NewPacer(s, nil)
 				pacers = append(pacers, p)
 				bulk.Go(func() { s.drain(t, p, holdfast.EmailBulk, c.limit*c.periods/c.frontends) })
+				time.Sleep(101 * time.Microsecond) // frontends that act at the same instant would leave their order to the scheduler
 			}
-			time.Sleep(c.period)
+			// The first frontend takes all emails of the first period, so the others learn the rate in the second.
+			time.Sleep(time.Duration(min(c.frontends, 2)) * c.period)
 			var longest [2]time.Duration
 			for n := 0; time.Since(began) < ideal-time.Minute; n++ {
 				time.Sleep(23 * time.Second)
