@@ -314,26 +314,20 @@ func (v *Vault) decryptIfKept(ctx context.Context, r Record, blob []byte) (p Per
 func (v *Vault) ChangeEmail(
 	ctx context.Context, c *client.Client, event holdfast.EventRef, order holdfast.OrderID, mail email.Address,
 ) (contact holdfast.EmailHash, err error) {
-	p, err := Clean(Person{Email: mail})
+	clean, err := Clean(Person{Email: mail})
 	if err != nil {
 		return contact, err
 	}
-	if contact, err = v.emailHashIn(ctx, c, event, p.Email); err != nil {
+	if contact, err = v.emailHashIn(ctx, c, event, clean.Email); err != nil {
 		return contact, err
 	}
-	old, _, err := v.Lookup(ctx, StoreOf(c), event, order.Hold())
+	p, _, err := v.Lookup(ctx, StoreOf(c), event, order.Hold())
 	if err != nil && !errors.Is(err, holdfast.Denied) && !errors.Is(err, holdfast.Internal) {
 		return contact, err
 	}
-	p.Name = old.Name
-	p.Language = old.Language
-	p.Answers = old.Answers
-	p.Billing = old.Billing
-	p.Campaign = old.Campaign
-	p.Consent = old.Consent
-	p.PreviousEmail = old.Email
-	if old.Email == p.Email {
-		p.PreviousEmail = old.PreviousEmail // a retry
+	if p.Email != clean.Email { // it is the same in a retry
+		p.PreviousEmail = p.Email
+		p.Email = clean.Email
 	}
 	o, err := c.GetOrder(ctx, event, order)
 	if err != nil {
