@@ -453,6 +453,23 @@ func TestRestoreRefusesRecordsThatWouldBeWrittenDifferently(t *testing.T) {
 	}
 }
 
+func TestRestoreRefusesFlagsOfAPurchaseThatNoWriterSets(t *testing.T) {
+	const withdrawnMs = 0x0102030405060708
+	m := runRandomPayments(t, 4, 60).m
+	m.state.purchases.Edit(1).ConsentWithdrawnMs = withdrawnMs
+	whole := snapshot(t, m)
+	withdrawal := binary.LittleEndian.AppendUint64(nil, withdrawnMs)
+	flagsAt := bytes.Index(whole, withdrawal) - 1 - len(snapshotMagic) - 4
+	for name, b := range map[string][]byte{
+		"an unknown flag":             corrupt(whole, flagsAt, []byte{purchaseHasWithdrawal << 1}),
+		"a withdrawal without a time": corrupt(whole, flagsAt+1, withdrawal),
+	} {
+		if _, err := Restore(Config{Shard: 3}, bytes.NewReader(b)); err == nil || !strings.Contains(err.Error(), "flags") {
+			t.Errorf("%s: got %v, want an error about the flags", name, err)
+		}
+	}
+}
+
 // corrupt returns a snapshot with some bytes flipped, and with checksums that match them.
 func corrupt(whole []byte, at int, xor []byte) []byte {
 	b := bytes.Clone(whole)

@@ -2,6 +2,7 @@ package checkouthttp_test
 
 import (
 	"bytes"
+	"compress/gzip"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -187,6 +188,19 @@ func TestALaterFileAddsChangesAndCancels(t *testing.T) {
 	if emails, _ := c.Settle(); len(emails) > 0 {
 		t.Errorf("the seller's changes were emailed: %v", emails)
 	}
+}
+
+func TestAPackedFileIsLimitedByItsUnpackedSize(t *testing.T) {
+	c := newClub(t)
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, _ = w.Write(table("1,aaaaa,,1,1,,paid,10").Data)
+	_, _ = w.Write(bytes.Repeat([]byte("\n"), organizer.ImportBytesMax))
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	c.api("POST", "/imports", organizer.ImportRequest{Data: packed.Bytes()}).Want(400).WantText("data", "at most 64 MiB")
+	c.wantSeats("0 sold, 0 held, 0 blocked")
 }
 
 func TestAnImportDuringASale(t *testing.T) {
