@@ -82,7 +82,7 @@ func ConsentIn(answers Answers, spec *eventspec.Spec, translate func(string) str
 }
 
 // WithdrawConsent records on each of an address's orders with an organization that its consent to marketing is withdrawn. It
-// reads no personal data, so any frontend can call it. It sends the commands with sender. It is safe to repeat.
+// reads no personal data, and sends the commands with sender. It does nothing for the zero hash, and is safe to repeat.
 func WithdrawConsent(ctx context.Context, c, sender *client.Client, organization string, address holdfast.EmailHash) error {
 	if address == (holdfast.EmailHash{}) {
 		return nil

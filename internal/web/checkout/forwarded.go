@@ -54,6 +54,8 @@ const (
 	actionWebhook   = "hint"
 	// ActionTickets asks for the codes of an order's tickets.
 	ActionTickets = "tickets"
+	// ActionUnsubscribe withdraws the consent to marketing of an order's buyer.
+	ActionUnsubscribe = "unsubscribe"
 )
 
 // NewForwardedPayments returns a client that forwards payment requests to the given frontends, whose addresses are URLs
@@ -159,11 +161,11 @@ func (c *ForwardedPayments) HandleWebhook(ctx context.Context, body []byte, sign
 	return c.call(ctx, actionWebhook, webhookMessage{body, signature, c.organization}, &ForwardedResponse{})
 }
 
-// TicketsRequest asks for the codes of an order's tickets, or for one pass.
-type TicketsRequest struct {
+// OrderRequest is a request about an order that an edge frontend cannot answer itself.
+type OrderRequest struct {
 	Event holdfast.EventID
 	Order holdfast.OrderID
-	Pass  *PassRequest
+	Pass  *PassRequest // asks SignTickets for one pass instead of the codes
 }
 
 // PassRequest names a pass for a wallet.
@@ -175,30 +177,35 @@ type PassRequest struct {
 	Language string                `json:"language"`
 }
 
-type ticketsMessage struct {
+type orderMessage struct {
 	Event uint32       `json:"event"`
 	Order string       `json:"order"`
 	Pass  *PassRequest `json:"pass,omitempty"`
 }
 
 // SignTickets returns a response with TicketCodes and Wallets, or with Pass if that was asked for.
-func (c *ForwardedPayments) SignTickets(ctx context.Context, asked TicketsRequest) (r ForwardedResponse, err error) {
-	err = c.call(ctx, ActionTickets, ticketsMessage{uint32(asked.Event), asked.Order.String(), asked.Pass}, &r)
+func (c *ForwardedPayments) SignTickets(ctx context.Context, asked OrderRequest) (r ForwardedResponse, err error) {
+	err = c.call(ctx, ActionTickets, orderMessage{uint32(asked.Event), asked.Order.String(), asked.Pass}, &r)
 	return r, err
 }
 
-// ReadTicketsRequest verifies and decodes a request of SignTickets.
-func ReadTicketsRequest(r *http.Request, keys mac.Keys, now time.Time) (TicketsRequest, error) {
+// Unsubscribe withdraws the consent to marketing on all orders that have the email address of this one. It is safe to repeat.
+func (c *ForwardedPayments) Unsubscribe(ctx context.Context, event holdfast.EventID, order holdfast.OrderID) error {
+	return c.call(ctx, ActionUnsubscribe, orderMessage{Event: uint32(event), Order: order.String()}, &ForwardedResponse{})
+}
+
+// ReadOrderRequest verifies and decodes a request of SignTickets or Unsubscribe.
+func ReadOrderRequest(r *http.Request, keys mac.Keys, now time.Time) (OrderRequest, error) {
 	body, err := readSigned(r, keys, now)
 	if err != nil {
-		return TicketsRequest{}, err
+		return OrderRequest{}, err
 	}
-	var message ticketsMessage
+	var message orderMessage
 	if err := json.Unmarshal(body, &message); err != nil {
-		return TicketsRequest{}, apierror.Invalid("body", "this is not a request for tickets")
+		return OrderRequest{}, apierror.Invalid("body", "this is not a request about an order")
 	}
 	order, err := holdfast.ParseOrderID(message.Order)
-	return TicketsRequest{holdfast.EventID(message.Event), order, message.Pass}, err
+	return OrderRequest{holdfast.EventID(message.Event), order, message.Pass}, err
 }
 
 // readSigned returns the body of a request that another frontend has signed.

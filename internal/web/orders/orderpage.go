@@ -290,12 +290,12 @@ func (p *purchasePage) addBuyersActions() {
 		}
 	}
 	// An edge frontend cannot read whether the buyer has agreed.
-	mayHaveAgreed := p.buyer.Consent.AtMs != 0 || p.buyer.Email.IsZero() && r.Event.Spec().MarketingQuestion() != nil
+	mayHaveAgreed := p.buyer.Consent.AtMs != 0 || p.isEdge() && r.Event.Spec().MarketingQuestion() != nil
 	if mayHaveAgreed && p.link.order.ConsentWithdrawnAt.IsZero() {
 		v.Unsubscribe = p.cfg.Secret.UnsubscribePath(r.Event.Ref, p.link.order.ID)
 	}
 	if p.canEmailTickets() {
 		v.EmailAgain = emailOrderPath(p.link.order.ID, p.link.token)
-		v.MayChangeEmail = p.isBuyerOf(r.Request, &p.link.order)
+		v.MayChangeEmail = p.mayChangeEmail(r.Request, &p.link.order)
 	}
 }

@@ -17,6 +17,13 @@ import (
 // canEmailTickets reports whether buyers get their tickets by email.
 func (s *Service) canEmailTickets() bool { return s.cfg.Mailer.CanSend() && s.cfg.Persons != nil }
 
+// mayChangeEmail reports whether the visitor may correct an order's address. An edge frontend cannot read what else the buyer
+// has entered, so a correction there drops it. It leaves events with questions to staff, or a personalized ticket would lose its name.
+func (s *Service) mayChangeEmail(r *server.Request, order *holdfast.Order) bool {
+	spec := r.Event.Spec()
+	return s.isBuyerOf(r, order) && (!s.isEdge() || len(spec.AskedQuestions())+len(spec.RemovedQuestions) == 0)
+}
+
 // emailOrderForm handles the form that resends an order's tickets. The buyer may enter a new email address, in case the
 // first one had a typo.
 func (s *Service) emailOrderForm(r *server.Request, order holdfast.Order) error {
@@ -42,7 +49,7 @@ func (s *Service) emailOrder(r *server.Request, order *holdfast.Order) error {
 	var address email.Address
 	topic := mailer.Tickets
 	if typed := r.PostFormValue("email"); strings.TrimSpace(typed) != "" {
-		if !s.isBuyerOf(r, order) {
+		if !s.mayChangeEmail(r, order) {
 			return errNotTheBuyer
 		}
 		var err error

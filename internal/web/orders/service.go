@@ -53,7 +53,7 @@ type Config struct {
 // Service serves the orders of all events. It is safe for concurrent use.
 type Service struct {
 	cfg Config
-	// Calls limits the requests that wait for a payment frontend to sign tickets.
+	// Calls limits the requests that wait for a payment frontend, such as to sign tickets.
 	Calls         *overload.ServiceLimiter
 	ticketSigner  *ticketcode.Signer // set by Open; nil on edge frontends
 	orderSearches chan orderSearch   // "find my orders" requests that wait for RunSearches
@@ -73,9 +73,12 @@ func New(cfg Config) *Service {
 	}
 }
 
+// isEdge reports whether this frontend can neither sign tickets nor read personal data, and asks a payment frontend.
+func (s *Service) isEdge() bool { return s.cfg.PaymentFrontends != nil }
+
 // Open derives the key that signs tickets, unless this is an edge frontend.
 func (s *Service) Open(ctx context.Context) (err error) {
-	if s.cfg.PaymentFrontends == nil {
+	if !s.isEdge() {
 		s.ticketSigner, err = s.cfg.Secret.TicketSigner(ctx, s.cfg.Client)
 	}
 	return err

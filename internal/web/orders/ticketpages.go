@@ -211,7 +211,7 @@ func (s *Service) signPass(
 		return nil, wallet.ErrNotConfigured
 	case s.ticketSigner == nil:
 		signed, err := s.askPaymentFrontend(r.Context(),
-			checkout.TicketsRequest{Event: r.Event.Ref.ID, Order: link.order.ID, Pass: &asked})
+			checkout.OrderRequest{Event: r.Event.Ref.ID, Order: link.order.ID, Pass: &asked})
 		return signed.Pass, err
 	}
 	if err := s.cfg.Wallets.Prepare(r.Context(), asked.Wallet, set, l, s.cfg.Now()); err != nil {

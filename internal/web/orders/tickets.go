@@ -200,7 +200,7 @@ func (s *Service) personOf(r *server.Request, id holdfast.HoldID) person.Person 
 }
 
 func (s *Service) readPerson(ctx context.Context, event holdfast.EventRef, id holdfast.HoldID) (p person.Person) {
-	if s.cfg.Persons != nil && s.cfg.PaymentFrontends == nil {
+	if s.cfg.Persons != nil && !s.isEdge() {
 		p, _, _ = s.cfg.Persons.Lookup(ctx, person.StoreOf(s.cfg.Client), event, id)
 	}
 	return p
@@ -226,7 +226,7 @@ func (s *Service) ticketCodes(
 		}
 		return codes, s.cfg.Wallets.Configured(event.Spec.Organization, s.cfg.Now()), nil
 	}
-	signed, err := s.askPaymentFrontend(ctx, checkout.TicketsRequest{Event: event.ID, Order: o.ID})
+	signed, err := s.askPaymentFrontend(ctx, checkout.OrderRequest{Event: event.ID, Order: o.ID})
 	if err != nil || len(signed.TicketCodes) != len(codes) {
 		return nil, nil, errNoTicketCodes
 	}
@@ -245,7 +245,7 @@ func (s *Service) ticketCodes(
 }
 
 func (s *Service) askPaymentFrontend(
-	ctx context.Context, asked checkout.TicketsRequest,
+	ctx context.Context, asked checkout.OrderRequest,
 ) (signed checkout.ForwardedResponse, err error) {
 	if err := s.Calls.Do(ctx, func(ctx context.Context) (err error) {
 		signed, err = s.cfg.PaymentFrontends.SignTickets(ctx, asked)
@@ -258,17 +258,24 @@ func (s *Service) askPaymentFrontend(
 	return signed, nil
 }
 
+// readForwarded verifies an edge frontend's request about an order, and sets r.Event.
+func (s *Service) readForwarded(r *server.Request) (checkout.OrderRequest, error) {
+	asked, err := checkout.ReadOrderRequest(r.Request, s.cfg.Secret.ForwardingKeys(), s.cfg.Now())
+	if err != nil {
+		return asked, err
+	}
+	if s.isEdge() {
+		return asked, checkout.ErrUnavailable
+	}
+	r.Event, err = s.cfg.Events.Get(r.Context(), asked.Event.String())
+	return asked, err
+}
+
 // signTickets answers an edge frontend that asks for the codes of an order, or for a pass. It signs what the shard has,
 // never what the request says. A pass has no name, because edge frontends may not learn names.
 func (s *Service) signTickets(r *server.Request) error {
-	asked, err := checkout.ReadTicketsRequest(r.Request, s.cfg.Secret.ForwardingKeys(), s.cfg.Now())
+	asked, err := s.readForwarded(r)
 	if err != nil {
-		return err
-	}
-	if s.ticketSigner == nil {
-		return checkout.ErrUnavailable
-	}
-	if r.Event, err = s.cfg.Events.Get(r.Context(), asked.Event.String()); err != nil {
 		return err
 	}
 	order, err := s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, asked.Order)

@@ -1,0 +1,124 @@
+package companytest
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/company"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
+)
+
+// These tests have an edge frontend with its own certificate, so the nodes refuse it what they refuse a real one.
+
+const asksForConsent = "questions: [{name: news, label: Send me news, type: marketing}]"
+
+// openTalk opens the sale of a free event, whose file ends with settings.
+func openTalk(s *Site, owner organizer.Caller, name, settings string) {
+	_, err := organizer.CreateEvent.Call(s.tb.Context(), owner, organizer.EventFile{File: "name: " + name + `
+title: Talk
+currency: eur
+venue: {name: Foyer, time_zone: Europe/Berlin}
+starts: 2099-03-14 20:00
+tiers: [{name: Entry, price: "0"}]
+sections: [{name: Foyer, tier: Entry, capacity: 9}]
+` + settings})
+	s.must(err)
+	_, err = organizer.OpenSale.Call(s.tb.Context(), owner, organizer.EventAction{Event: name})
+	s.must(err)
+}
+
+// An edge frontend can read neither an address nor its hash. It may report a withdrawal only if there was one.
+func TestBuyersUnsubscribeAtAnEdgeFrontend(t *testing.T) {
+	t.Parallel()
+	s := New(t, Small)
+	site := s.Serve()
+	edge := site.Edge()
+	owner := site.APIKey(company.Theatre, "test", holdfast.RoleOwner)
+	openTalk(s, owner, "talk", asksForConsent)
+	openTalk(s, owner, "second-talk", asksForConsent)
+	// subscribe returns the order, and its unsubscribe link.
+	subscribe := func(event, address string) (organizer.OrderRef, string) {
+		sold, err := visitor.New(visitor.Config{Frontends: []string{edge.URL}, Event: event}).Buy(t.Context(), visitor.Purchase{
+			Seats: visitor.SeatSelection{General: &visitor.General{Count: 1}},
+			Buyer: visitor.Buyer{Name: "Ada", Email: address, Answers: map[string]string{"news": "yes"}}})
+		s.must(err)
+		order := webtest.MustOrder(t, sold.Order)
+		return organizer.OrderRef{Event: event, Order: sold.Order},
+			s.Secrets.UnsubscribePath(holdfast.EventRef{ID: order.Hold().Event(), Name: event}, order)
+	}
+	unsubscribe := func(f *Frontend, link string) webtest.Response {
+		path, token, _ := strings.Cut(link, "?t=")
+		return webtest.NewBrowser(t).Form(&webtest.Frontend{URL: f.URL}, link, path, url.Values{"t": {token}})
+	}
+	mailingList := func() string {
+		file, err := organizer.ExportMailingList.Call(t.Context(), owner, organizer.MailingListRequest{Format: "csv"})
+		s.must(err)
+		var list strings.Builder
+		s.must(file.Write(&list))
+		return list.String()
+	}
+
+	_, adasLink := subscribe("talk", "ada@example.org")
+	subscribe("second-talk", "ada@example.org")
+	bensOrder, bensLink := subscribe("talk", "ben@example.org")
+	subscribe("second-talk", "ben@example.org")
+
+	withoutPaymentFrontend := edge.Edge()
+	unsubscribe(withoutPaymentFrontend, adasLink).Want(http.StatusServiceUnavailable)
+	unsubscribe(edge, adasLink).WantRedirect("/e/talk")
+	if list := mailingList(); strings.Contains(list, "ada@") || !strings.Contains(list, "ben@") {
+		t.Errorf("the mailing list is %s, want only Ben", list)
+	}
+
+	// Nothing leads from an erased order to the consent in the other event.
+	_, err := organizer.EraseBuyer.Call(t.Context(), owner, bensOrder)
+	s.must(err)
+	unsubscribe(site, bensLink).Want(http.StatusNotFound)
+	unsubscribe(edge, bensLink).Want(http.StatusNotFound)
+}
+
+// A tout could otherwise take the name off a personalized ticket.
+func TestAnEdgeFrontendChangesNoAddressThatHasAnswers(t *testing.T) {
+	t.Parallel()
+	s := New(t, Small)
+	site := s.Serve()
+	edge := site.Edge()
+	owner := site.APIKey(company.Theatre, "test", holdfast.RoleOwner)
+	named := map[string]string{"ticket-holder.0": "Ada Byron"}
+	for _, c := range []struct {
+		event, settings string
+		at              *Frontend
+		answers         map[string]string
+		want            string
+	}{
+		{"plain", "", edge, nil, "new@example.org"},
+		{"named", "personalized: true", edge, named, "old@example.org"},
+		{"asking", asksForConsent, edge, map[string]string{"news": "yes"}, "old@example.org"},
+		{"named-too", "personalized: true", site, named, "new@example.org"},
+	} {
+		openTalk(s, owner, c.event, c.settings)
+		f := &webtest.Frontend{URL: c.at.URL}
+		b := webtest.NewBrowser(t)
+		b.Get(f, "/e/"+c.event)
+		hold := b.API(f, "POST", "/api/v1/events/"+c.event+"/holds", shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 1}}).
+			Want(http.StatusCreated).Hold()
+		sold := b.Checkout(f, hold, checkouthttp.CheckoutRequest{Email: "old@example.org", Name: "Ada", Answers: c.answers})
+		orderPage := "/o/" + sold.Order
+		hasField := b.Get(f, orderPage).Want(http.StatusOK).Has(`name="email"`)
+		b.Form(f, orderPage, orderPage+"/email", url.Values{"email": {"new@example.org"}}).Want(http.StatusSeeOther)
+
+		o, err := organizer.GetOrder.Call(t.Context(), owner, organizer.OrderRef{Event: c.event, Order: sold.Order})
+		s.must(err)
+		if o.Email != c.want || hasField != (c.want == "new@example.org") || len(o.Answers) != len(c.answers) {
+			t.Errorf("%s: the address is %s with the answers %v, and its field is shown: %v; want %s with %v",
+				c.event, o.Email, o.Answers, hasField, c.want, c.answers)
+		}
+	}
+}
