@@ -159,7 +159,7 @@ func TestAFullQueueForPermitsRefusesOnlyItsClass(t *testing.T) {
 		limiter := workerOn(t, &longAccount{}).limiter
 		defer limiter.Close()
 		for range waitingMax {
-			limiter.waiting[payment.PriorityCreate] = append(limiter.waiting[payment.PriorityCreate], make(chan struct{}))
+			limiter.waiting[payment.PriorityCreate] = append(limiter.waiting[payment.PriorityCreate], waiter{granted: make(chan struct{})})
 		}
 		err := limiter.Wait(t.Context(), payment.PriorityCreate)
 		if refusal, ok := errors.AsType[*payment.Error](err); !ok || refusal.RetryAfter == 0 {
@@ -171,6 +171,35 @@ func TestAFullQueueForPermitsRefusesOnlyItsClass(t *testing.T) {
 		limiter.distribute(payment.Permits{payment.PriorityCreate: 1}, payment.Permits{}, 0)
 		if err := limiter.Wait(t.Context(), payment.PriorityCreate); err != nil {
 			t.Errorf("after a call has left the queue: %v", err)
+		}
+	})
+}
+
+func TestAdmissionSlowsDownWhileReadsWaitForPermits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := workerOn(t, &longAccount{})
+		defer w.Close()
+		steady := w.PaymentsPerSecond()
+		enqueue := func(class payment.PriorityClass) {
+			w.limiter.waiting[class] = append(w.limiter.waiting[class], waiter{make(chan struct{}), time.Now()})
+		}
+		wantAfter := func(wait time.Duration, share float64) {
+			t.Helper()
+			time.Sleep(wait)
+			if got := w.AdmissionRate(); got != share*steady || w.PaymentsPerSecond() != steady {
+				t.Errorf("admits %v of %v payments a second, want %v of %v", got, w.PaymentsPerSecond(), share*steady, steady)
+			}
+		}
+		enqueue(payment.PriorityVoid)
+		wantAfter(time.Minute, 1)
+		enqueue(payment.PriorityFetch)
+		wantAfter(time.Second/2, 1)
+		wantAfter(3*time.Second/2, 0.5)
+		enqueue(payment.PriorityFetch)
+		wantAfter(2*time.Second, 0.25)
+		for _, share := range []float64{0.5, 1} {
+			w.limiter.distribute(payment.Permits{payment.PriorityFetch: 1}, payment.Permits{}, 0)
+			wantAfter(0, share)
 		}
 	})
 }

@@ -30,14 +30,20 @@ type RateLimiter struct {
 	readWaitedAtMs    atomic.Int64  // when a read last got no permit at its first request, in Unix time
 
 	mu                 sync.Mutex
-	waiting            [payment.NumPriorityClasses][]chan struct{} // each channel is closed when its call is permitted
-	prefetched         payment.Permits                             // permits received in advance, for future calls
+	waiting            [payment.NumPriorityClasses][]waiter // oldest first
+	prefetched         payment.Permits                      // permits received in advance, for future calls
 	prefetchedUntil    [payment.NumPriorityClasses]time.Time
 	expected           payment.Permits     // calls that will come soon: see Expect
 	running            bool                // true while a goroutine is executing run
 	exceeded           payment.Exceeded    // what the provider has refused; reported with the next request for permits
 	fallback           *payment.RateBudget // local budget, used while the directory is unavailable
 	fallbackRefilledAt time.Time
+}
+
+// waiter is a call that waits for a permit.
+type waiter struct {
+	granted chan struct{} // closed when the call is permitted
+	since   time.Time
 }
 
 const (
@@ -48,6 +54,8 @@ const (
 	grantTimeout = time.Second
 	// waitingMax is the maximum number of callers per priority class that may wait for a permit.
 	waitingMax = 4096
+	// readWaitGoal is how long a read of a payment may wait for its permit before fewer payments should begin.
+	readWaitGoal = time.Second
 )
 
 // newRateLimiter returns the limiter for this process's calls to one account at the payment provider.
@@ -81,6 +89,16 @@ func (limiter *RateLimiter) readsAreScarce() bool {
 	return time.Since(time.UnixMilli(limiter.readWaitedAtMs.Load())) < 10*time.Second
 }
 
+// readWait returns for how long the oldest waiting read of a payment has waited, or 0.
+func (limiter *RateLimiter) readWait() time.Duration {
+	limiter.mu.Lock()
+	defer limiter.mu.Unlock()
+	if reads := limiter.waiting[payment.PriorityFetch]; len(reads) > 0 {
+		return time.Since(reads[0].since)
+	}
+	return 0
+}
+
 // Wait blocks until the rate limit permits one provider call of the given class.
 func (limiter *RateLimiter) Wait(ctx context.Context, class payment.PriorityClass) error {
 	granted := make(chan struct{})
@@ -99,7 +117,7 @@ func (limiter *RateLimiter) Wait(ctx context.Context, class payment.PriorityClas
 			RetryAfter: time.Second,
 		}
 	}
-	limiter.waiting[class] = append(limiter.waiting[class], granted)
+	limiter.waiting[class] = append(limiter.waiting[class], waiter{granted, time.Now()})
 	limiter.start()
 	limiter.mu.Unlock()
 	select {
@@ -145,7 +163,7 @@ func (limiter *RateLimiter) start() {
 func (limiter *RateLimiter) removeWaiter(class payment.PriorityClass, granted chan struct{}) {
 	limiter.mu.Lock()
 	defer limiter.mu.Unlock()
-	if i := slices.Index(limiter.waiting[class], granted); i >= 0 {
+	if i := slices.IndexFunc(limiter.waiting[class], func(w waiter) bool { return w.granted == granted }); i >= 0 {
 		limiter.waiting[class] = slices.Delete(limiter.waiting[class], i, i+1)
 	}
 }
@@ -247,8 +265,8 @@ func (limiter *RateLimiter) distribute(permits, expected payment.Permits, validF
 	defer limiter.mu.Unlock()
 	for class := range permits {
 		n := min(int(permits[class]), len(limiter.waiting[class]))
-		for _, granted := range limiter.waiting[class][:n] {
-			close(granted)
+		for _, w := range limiter.waiting[class][:n] {
+			close(w.granted)
 		}
 		limiter.waiting[class] = limiter.waiting[class][n:]
 		unused[class] = permits[class] - uint32(n)

@@ -137,8 +137,8 @@ func (r *rush) orders() int {
 func (r *rush) admit(seconds int) {
 	for range seconds {
 		r.counts.Lock()
-		r.in.OrdersPerSecondMax = min(r.frontends[0].ProviderInfo().PaymentsPerSecond,
-			r.frontends[1].ProviderInfo().PaymentsPerSecond)
+		r.in.OrdersPerSecondMax = min(r.frontends[0].ProviderInfo().AdmissionRate,
+			r.frontends[1].ProviderInfo().AdmissionRate)
 		count, _ := r.controller.Step(r.in, time.Second)
 		first := int(r.in.CalledTotal)
 		r.in.CalledTotal += uint64(count)

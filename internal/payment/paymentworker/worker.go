@@ -281,6 +281,12 @@ func (w *Worker) Logger() *slog.Logger { return w.log }
 // PaymentsPerSecond returns how many payments the whole cluster can begin per second within the provider's rate limits.
 func (w *Worker) PaymentsPerSecond() float64 { return float64(w.limiter.paymentsPerMinute.Load()) / 60 }
 
+// AdmissionRate is PaymentsPerSecond, lowered while reads of payments queue up. The budget counts only the reads that it grants,
+// so it learns too slowly that payments need more. Meanwhile, the holds of buyers who have paid would expire.
+func (w *Worker) AdmissionRate() float64 {
+	return w.PaymentsPerSecond() * readWaitGoal.Seconds() / max(w.limiter.readWait(), readWaitGoal).Seconds()
+}
+
 // CallsAreScarce reports whether the provider's rate limits are so low that a call to it is worth more than a command.
 func (w *Worker) CallsAreScarce() bool { return w.limiter.prefetchMax() == 0 }
 

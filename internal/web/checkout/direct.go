@@ -47,6 +47,7 @@ func (s *DirectPayments) Stats() *paymentworker.Stats { return s.worker.Stats() 
 func (s *DirectPayments) ProviderInfo() ProviderInfo {
 	info := s.info
 	info.PaymentsPerSecond = s.worker.PaymentsPerSecond()
+	info.AdmissionRate = s.worker.AdmissionRate()
 	info.RequestsPerSecond = s.worker.RequestsPerSecond()
 	return info
 }

@@ -56,6 +56,7 @@ type ProviderInfo struct {
 	TestCards         []TestCard      // only for the sandbox
 	Methods           payment.Methods // what buyers can pay with; empty means cards
 	PaymentsPerSecond float64         // payments that the account's rate limits allow to begin; 0 if unknown
+	AdmissionRate     float64         // the same for this second, in which the provider may have a backlog
 	RequestsPerSecond uint32          // see paymentworker.Worker.RequestsPerSecond; 0 if unknown
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
 )
 
 // This file starts and stops a frontend.
@@ -25,18 +26,19 @@ func (s *Server) Open(ctx context.Context) error {
 	s.wg.Go(s.reportReachability)
 	s.wg.Go(func() { s.accounts.Run(s.ctx) })
 	s.wg.Go(func() { s.rehearsals.Run(s.ctx) })
-	paymentsPerSecond := func(account string) float64 {
+	providerOf := func(account string) checkout.ProviderInfo {
 		if payments := s.accounts.ByID(account); payments != nil {
-			return payments.ProviderInfo().PaymentsPerSecond
+			return payments.ProviderInfo()
 		}
-		return 0
+		return checkout.ProviderInfo{}
 	}
-	s.beaconFetcher.PaymentsPerSecond = paymentsPerSecond
+	admissionRate := func(account string) float64 { return providerOf(account).AdmissionRate }
+	s.beaconFetcher.PaymentsPerSecond = func(account string) float64 { return providerOf(account).PaymentsPerSecond }
 	s.wg.Go(func() { s.beaconFetcher.Run(s.ctx) })
 	s.wg.Go(func() { s.beaconFetcher.WatchRelays(s.ctx) })
 	s.wg.Go(func() { s.signIn.WatchProvider(s.ctx) })
 	s.wg.Go(func() { s.bots.WatchCaptcha(s.ctx) })
-	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, paymentsPerSecond, s.gate.Load) })
+	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, admissionRate, s.gate.Load) })
 	s.wg.Go(s.runGate)
 	s.wg.Go(func() { s.orders.RunSearches(s.ctx) })
 	s.wg.Go(func() { s.checkout.WatchOverduePayments(s.ctx) })
