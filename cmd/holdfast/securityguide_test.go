@@ -195,8 +195,6 @@ func newGuidedSite(t *testing.T) *guidedSite {
 	}
 	browserCertificate(t, g.dir)
 	g.write("secret", strings.Repeat("ab", 32)+"\n")
-	// Raise the per-address rate limit, because all test buyers share one IP address.
-	g.write("settings.yaml", "limits: {address_per_second: 1000, address_burst: 1000}\n")
 	for _, args := range guideCommands(t, "security.md", "Set up three nodes") {
 		switch {
 		case args[0] == "node":
@@ -206,7 +204,8 @@ func newGuidedSite(t *testing.T) *guidedSite {
 			}
 		case args[0] == "frontend":
 			for _, f := range []string{"f1", "f2"} {
-				g.start(f, append(g.on(f, "payment", args), "--settings", "settings.yaml")...)
+				// All buyers are in the office, and each names a network of their own. One network gets few free orders.
+				g.start(f, append(g.on(f, "payment", args), "--trusted-proxies", "10.0.0.100/32")...)
 			}
 		default:
 			g.must("office", args...)
@@ -319,6 +318,7 @@ func buyAsChild() int {
 	var mu sync.Mutex
 	var p purchases
 	last := time.Now()
+	var begun atomic.Int64
 	var buyers sync.WaitGroup
 	for range 4 {
 		buyers.Go(func() {
@@ -328,7 +328,7 @@ func buyAsChild() int {
 					return
 				case <-time.After(soak.Pick(300*time.Millisecond, 20*time.Millisecond)):
 				}
-				err := buyOne(strings.Split(os.Getenv(buyersEnv), ","))
+				err := buyOne(strings.Split(os.Getenv(buyersEnv), ","), int(begun.Add(1)))
 				mu.Lock()
 				if err == nil {
 					p.Bought++
@@ -365,10 +365,11 @@ func verifyWithCurrentRoots(state tls.ConnectionState) error {
 }
 
 // buyOne makes one purchase as a new buyer, over new connections.
-func buyOne(frontends []string) error {
+func buyOne(frontends []string, number int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
-	v := visitor.New(visitor.Config{Frontends: frontends, Event: "hall", HTTP: &http.Client{
+	address := fmt.Sprintf("11.%d.%d.1", number%256, number/256%256)
+	v := visitor.New(visitor.Config{Frontends: frontends, Event: "hall", Address: address, HTTP: &http.Client{
 		Timeout: 10 * time.Second,
 		Transport: &http.Transport{
 			DisableKeepAlives: true,
@@ -377,7 +378,7 @@ func buyOne(frontends []string) error {
 	}})
 	_, err := v.Buy(ctx, visitor.Purchase{
 		Seats: visitor.SeatSelection{General: &visitor.General{Count: 1}},
-		Buyer: visitor.NumberedBuyer(int(time.Now().UnixMicro())), // a mailbox gets few free orders
+		Buyer: visitor.NumberedBuyer(number),
 	})
 	return err
 }
