@@ -122,7 +122,7 @@ func importedIn(e *modelEvent) (sum view.Imported) {
 	return sum
 }
 
-// directedImports takes a seat from the box office's basket, and goes to each limit of imports and codes.
+// directedImports takes a seat from the box office's basket, but no standing ticket, and goes to each limit of imports and codes.
 func directedImports(t *dice, reached reachedPairs) {
 	limits := fsm.DefaultLimits()
 	limits.ImportedTicketsMax = 2
@@ -131,7 +131,8 @@ func directedImports(t *dice, reached reachedPairs) {
 	d := newDriver(t, fsm.Config{Limits: limits}, reached)
 	send := func(want holdfast.Outcome, c command.Command) { d.expect(t, want, 1, c) }
 	send(holdfast.OK, &command.PutEvent{Spec: eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "free"}},
-		Sections: []eventspec.Section{{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 4}}}}}})
+		Sections: []eventspec.Section{{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 4}}},
+			{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}}}})
 	send(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 	basket := &command.StaffHold{
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{0}}},
@@ -140,6 +141,10 @@ func directedImports(t *dice, reached reachedPairs) {
 	origin := func(seat holdfast.SeatIndex) holdfast.Import {
 		return holdfast.Import{ID: importIDs[seat], State: holdfast.ImportValid}
 	}
+	const floor = 4 // its only unit
+	send(holdfast.OK, &command.StaffHold{Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 1}}})
+	send(holdfast.NotEnough, &command.ImportOrder{Order: holdfast.NewImportedOrderID(1, time.Unix(floor, 0), [16]byte{}),
+		Tickets: []command.ImportedTicket{{Import: origin(0), Seat: floor, AnyInSection: true}}})
 	for seat, want := range []holdfast.Outcome{holdfast.OK, holdfast.OK, holdfast.EventConflict} {
 		send(want, &command.ImportOrder{Order: holdfast.NewImportedOrderID(1, time.Unix(int64(seat), 0), [16]byte{}),
 			Tickets: []command.ImportedTicket{{Import: origin(holdfast.SeatIndex(seat)), Seat: holdfast.SeatIndex(seat)}}})

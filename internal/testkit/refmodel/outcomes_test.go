@@ -99,7 +99,7 @@ var possibleOutcomes = map[string]string{
 	"publish_event":  ofEvent + "event_conflict event_invalid",
 	"postpone_event": ofEvent + "event_changed event_conflict event_invalid confirmation_required",
 	"put_deduction":  ofEvent,
-	"import_order": ofEvent + notOnSale + "event_conflict selection_invalid seat_taken sold_out add_on_unavailable " +
+	"import_order": ofEvent + notOnSale + "event_conflict selection_invalid seat_taken not_enough sold_out add_on_unavailable " +
 		"seating_plan_sealed",
 	"update_import":    ofEvent + "order_unknown event_conflict",
 	"add_to_code_pool": ofEvent + "event_conflict",
