@@ -230,8 +230,7 @@ func (s *restoreSite) startShop() {
 	s.env = append(s.env, payments.StripeKeyEnv+"="+secret.Reveal(), payments.StripeWebhookEnv+"=whsec_unused")
 	guide := guideCommands(s.t, "security.md", "Set up three nodes")
 	s.frontend = guide[slices.IndexFunc(guide, func(args []string) bool { return args[0] == "frontend" })]
-	s.frontend = append(s.on("f1", "payment", s.frontend), "--payments", "sandbox", "--settings", "settings.yaml",
-		"--publishable-key", publishable.Reveal())
+	s.frontend = append(s.on("f1", "payment", s.frontend), "--payments", "sandbox", "--publishable-key", publishable.Reveal())
 	s.kills["f1"]()
 	s.kills["f2"]()
 	s.start("f1", s.frontend...)
