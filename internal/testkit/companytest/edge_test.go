@@ -111,7 +111,11 @@ func TestAnEdgeFrontendChangesNoAddressThatHasAnswers(t *testing.T) {
 			Want(http.StatusCreated).Hold()
 		sold := b.Checkout(f, hold, checkouthttp.CheckoutRequest{Email: "old@example.org", Name: "Ada", Answers: c.answers})
 		orderPage := "/o/" + sold.Order
-		hasField := b.Get(f, orderPage).Want(http.StatusOK).Has(`name="email"`)
+		shown := b.Get(f, orderPage).Want(http.StatusOK)
+		if has := shown.Has("/unsubscribe"); has != (c.settings == asksForConsent) {
+			t.Errorf("%s: the order's page has an unsubscribe link: %v", c.event, has)
+		}
+		hasField := shown.Has(`name="email"`)
 		b.Form(f, orderPage, orderPage+"/email", url.Values{"email": {"new@example.org"}}).Want(http.StatusSeeOther)
 
 		o, err := organizer.GetOrder.Call(t.Context(), owner, organizer.OrderRef{Event: c.event, Order: sold.Order})
