@@ -73,9 +73,6 @@ func New(cfg Config) *Service {
 	}
 }
 
-// isEdge reports whether this frontend can neither sign tickets nor read personal data, and asks a payment frontend.
-func (s *Service) isEdge() bool { return s.cfg.PaymentFrontends != nil }
-
 // Open derives the key that signs tickets, unless this is an edge frontend.
 func (s *Service) Open(ctx context.Context) (err error) {
 	if !s.isEdge() {

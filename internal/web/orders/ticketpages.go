@@ -209,7 +209,7 @@ func (s *Service) signPass(
 		return nil, set.ErrUnusable()
 	case !slices.Contains(offered, asked.Wallet):
 		return nil, wallet.ErrNotConfigured
-	case s.ticketSigner == nil:
+	case s.isEdge():
 		signed, err := s.askPaymentFrontend(r.Context(),
 			checkout.OrderRequest{Event: r.Event.Ref.ID, Order: link.order.ID, Pass: &asked})
 		return signed.Pass, err

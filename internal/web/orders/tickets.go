@@ -220,7 +220,7 @@ func (s *Service) ticketCodes(
 	ctx context.Context, event *view.Event, o *holdfast.Order,
 ) (codes, wallets []string, err error) {
 	codes = make([]string, len(o.Tickets))
-	if s.ticketSigner != nil || !slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid) {
+	if !s.isEdge() || !slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid) {
 		for i, t := range o.Tickets {
 			codes[i] = ticket.Code(s.ticketSigner, o, t)
 		}
@@ -256,19 +256,6 @@ func (s *Service) askPaymentFrontend(
 		return signed, errNoTicketCodes
 	}
 	return signed, nil
-}
-
-// readForwarded verifies an edge frontend's request about an order, and sets r.Event.
-func (s *Service) readForwarded(r *server.Request) (checkout.OrderRequest, error) {
-	asked, err := checkout.ReadOrderRequest(r.Request, s.cfg.Secret.ForwardingKeys(), s.cfg.Now())
-	if err != nil {
-		return asked, err
-	}
-	if s.isEdge() {
-		return asked, checkout.ErrUnavailable
-	}
-	r.Event, err = s.cfg.Events.Get(r.Context(), asked.Event.String())
-	return asked, err
 }
 
 // signTickets answers an edge frontend that asks for the codes of an order, or for a pass. It signs what the shard has,
