@@ -27,8 +27,17 @@ func TestTheNodesCheckStaff(t *testing.T) {
 	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{
 		User: holdfast.User{Organization: "acme", Email: "ann@example.org", Role: holdfast.RoleViewer}}))
 	_, err := organizer.PauseSale.Call(t.Context(), s.owner, organizer.EventAction{Event: "gala"})
+	if errors.Is(err, holdfast.Unknown) {
+		// Within a second of the change, the node ends the user's stream, once. The command may be on its way just then.
+		_, err = organizer.PauseSale.Call(t.Context(), s.owner, organizer.EventAction{Event: "gala"})
+	}
 	if !errors.Is(err, holdfast.Denied) {
 		t.Errorf("a frontend that takes a viewer for an owner pauses the sale: %v, want %v", err, holdfast.Denied)
+	}
+	s.owner = s.frontend("acme")
+	after := do(s, organizer.ListEventAudit, organizer.EventListRequest{EventRef: organizer.EventRef{Event: "gala"}})
+	if len(after.Items) != len(log.Items) {
+		t.Errorf("after the refusal the audit log is %v, want %v", after.Items, log.Items)
 	}
 }
 
