@@ -61,6 +61,7 @@ type Cluster struct {
 	network         *network
 	disks           *disks
 	lastShard       atomic.Uint32 // see LastShard
+	wipes           atomic.Uint32 // how many disks were wiped
 
 	startStop sync.Mutex // held while a node is started or stopped; locked before mu
 	mu        sync.Mutex
@@ -346,9 +347,9 @@ func (c *Cluster) Reset(from, to int) { c.network.reset(from, to) }
 // Skew changes the clocks of a node, whether or not it is running.
 func (c *Cluster) Skew(i int, s testhooks.Skew) error { return testhooks.SetSkew(c.hooksFolder(i), s) }
 
-// Wipe deletes the data directory of a stopped node.
+// Wipe deletes the data directory of a stopped node. A LogReader can still read what its archives had.
 func (c *Cluster) Wipe(i int) error {
-	err := os.RemoveAll(c.DataDir(i))
+	err := errors.Join(c.keepArchives(i), os.RemoveAll(c.DataDir(i)))
 	if err == nil && len(c.disks.crashfs) > 0 {
 		err = c.disks.crashfs[i].Sync()
 	}

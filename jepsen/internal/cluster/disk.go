@@ -91,7 +91,7 @@ func (d *disks) Close() (err error) {
 
 // RemoveDisks deletes the nodes' data and the backups of a closed cluster. The logs of its processes remain.
 func (c *Cluster) RemoveDisks() error {
-	err := os.RemoveAll(c.backups())
+	err := errors.Join(os.RemoveAll(c.backups()), os.RemoveAll(c.wipedArchives()))
 	for i := range c.cfg.machines() {
 		for _, suffix := range []string{"", ".ext4", ".lossy"} {
 			err = errors.Join(err, os.RemoveAll(c.disks.folder(i)+suffix))

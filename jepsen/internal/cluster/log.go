@@ -3,15 +3,18 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"math"
+	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/store/archive"
-	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
+	"github.com/holdfast-db/holdfast/internal/store/disk"
 )
 
 // LogReader reads a shard's log from the nodes' archives, to find where each command was committed.
@@ -35,16 +38,13 @@ type LogPart struct {
 	Complete bool
 }
 
-// Next continues reading the log up to the given position. It combines all nodes' archives, because a snapshot
-// restore or a disk loss leaves gaps in a single archive.
+// Next continues reading the log up to the given position. It combines all nodes' archives and those of wiped disks,
+// because a snapshot restore or a disk loss leaves gaps in a single archive.
 func (l *LogReader) Next(to holdfast.LogPosition) (LogPart, error) {
 	// Poll, because nodes write their archives asynchronously.
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(200 * time.Millisecond) {
-		entries, missing, last, err := l.collect(to.Index)
-		if err != nil {
-			return LogPart{}, err
-		}
-		if complete := last >= to.Index && len(missing) == 0; complete || time.Now().After(deadline) {
+		entries, missing := l.collect(to.Index)
+		if complete := len(missing) == 0; complete || time.Now().After(deadline) {
 			part, err := l.read(entries, to)
 			part.Complete = complete
 			return part, err
@@ -57,16 +57,13 @@ type archivedEntry struct {
 	entry []byte
 }
 
-// collect reads the unread log entries up to the given index from all nodes' archives. It also returns the index
-// ranges that are missing from every archive, and the highest index that it reached.
-func (l *LogReader) collect(
-	until uint64,
-) (entries map[uint64]archivedEntry, missing []archive.Gap, last uint64, err error) {
+// collect reads the unread log entries up to the given index from all archives. It also returns the index ranges that
+// are missing from every archive.
+func (l *LogReader) collect(until uint64) (entries map[uint64]archivedEntry, missing []archive.Gap) {
 	entries = map[uint64]archivedEntry{}
-	for i := range l.cluster.Members() {
-		gaps := []archive.Gap(nil)
+	missing = []archive.Gap{{After: l.readUntil, From: until}}
+	for _, path := range l.cluster.archivesOf(l.shard) {
 		reached := l.readUntil
-		path := filepath.Join(l.cluster.DataDir(i), fmt.Sprintf("shard-%d", l.shard), "archive")
 		gaps, err := archive.Read(path, l.readUntil, func(e archive.Record) error {
 			reached = max(reached, e.Index)
 			if _, had := entries[e.Index]; !had && e.Index > l.readUntil && e.Index <= until {
@@ -74,21 +71,39 @@ func (l *LogReader) collect(
 			}
 			return nil
 		})
-		if err != nil { // the archive is damaged; treat the remainder as missing
-			l.cluster.cfg.Logger.Warn("an archive cannot be read", "node", localcluster.NodeName(i), "error", err)
-			gaps = append(gaps, archive.Gap{After: reached, From: math.MaxUint64})
+		if err != nil { // the archive is damaged, and ends there
+			l.cluster.cfg.Logger.Warn("an archive cannot be read", "archive", path, "error", err)
 		}
-		last = max(last, reached)
-		if i == 0 {
-			missing = gaps
-		} else {
-			missing = intersect(missing, gaps)
-		}
-		if len(missing) == 0 && last >= until {
-			return entries, nil, last, nil
+		missing = intersect(missing, append(gaps, archive.Gap{After: reached, From: math.MaxUint64}))
+		if len(missing) == 0 {
+			break
 		}
 	}
-	return entries, missing, last, nil
+	return entries, missing
+}
+
+// archivesOf returns the folders with a shard's archives: first those of the nodes, then those of wiped disks.
+func (c *Cluster) archivesOf(shard holdfast.ShardID) (paths []string) {
+	name := filepath.Join(disk.ShardDir(shard), archive.DirName)
+	for i := range c.Members() {
+		paths = append(paths, filepath.Join(c.DataDir(i), name))
+	}
+	wiped, _ := filepath.Glob(filepath.Join(c.wipedArchives(), "*", name)) // the pattern is valid
+	return append(paths, wiped...)
+}
+
+// wipedArchives returns the folder with the copies that keepArchives has made. No node reads it.
+func (c *Cluster) wipedArchives() string { return filepath.Join(c.cfg.Dir, "wiped") }
+
+// keepArchives copies the archives of a stopped node. The faults of one round can wipe every node in turn, and the
+// round's first entries would then be in no archive.
+func (c *Cluster) keepArchives(i int) error {
+	paths, err := archive.Find(c.DataDir(i))
+	copyDir := filepath.Join(c.wipedArchives(), fmt.Sprint(c.wipes.Add(1)))
+	for _, path := range paths {
+		err = errors.Join(err, os.CopyFS(copyDir+strings.TrimPrefix(path, c.DataDir(i)), os.DirFS(path)))
+	}
+	return err
 }
 
 // intersect returns the gaps that are in both lists.
