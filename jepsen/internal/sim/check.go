@@ -163,6 +163,7 @@ func (sim *simulation) check(r *Report) {
 	sim.checkWorkloads(r)
 	r.Violations = append(r.Violations, check.Check(r.History())...)
 	sim.compareReplicas(r)
+	sim.cluster.log.checkLogMatching(r)
 	sim.cluster.mu.Lock()
 	defer sim.cluster.mu.Unlock()
 	for _, message := range sim.cluster.errors {

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -20,6 +22,8 @@ import (
 type logRecorder struct {
 	mu      sync.Mutex
 	entries map[holdfast.ShardID]map[uint64][]recordedEntry // by shard and index; rarely more than one per index
+	// mismatch describes the first violation of Raft's Log Matching Property: two entries with one index and term.
+	mismatch string
 }
 
 type recordedEntry struct {
@@ -45,10 +49,25 @@ func (rec *logRecorder) store(shard holdfast.ShardID, previousTerm uint64, logs 
 		if at < 0 {
 			kept := *l
 			all[l.Index] = append(all[l.Index], recordedEntry{&kept, previousTerm})
-		} else if had := &all[l.Index][at]; had.previousTerm == 0 {
-			had.previousTerm = previousTerm
+		} else {
+			had := &all[l.Index][at]
+			had.previousTerm = cmp.Or(had.previousTerm, previousTerm)
+			if rec.mismatch == "" && (had.Type != l.Type || !bytes.Equal(had.Data, l.Data)) {
+				rec.mismatch = fmt.Sprintf("shard %d has two entries %d in term %d: a %s and a %s",
+					shard, l.Index, l.Term, had.Type, l.Type)
+			}
 		}
 		previousTerm = l.Term
+	}
+}
+
+// checkLogMatching reports nodes that stored different entries with the same index and term, even if a snapshot has since
+// replaced one of them.
+func (rec *logRecorder) checkLogMatching(r *Report) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	if rec.mismatch != "" {
+		r.violation("replicas", "%s", rec.mismatch)
 	}
 }
 

@@ -29,3 +29,25 @@ func TestLogRecorderFollowsTerms(t *testing.T) {
 		}
 	}
 }
+
+func TestEntriesWithOneIndexAndTermMustMatch(t *testing.T) {
+	first := raft.Log{Index: 7, Term: 3, Data: []byte("sale")}
+	for name, c := range map[string]struct {
+		second     raft.Log
+		violations int
+	}{
+		"the same":     {first, 0},
+		"another term": {raft.Log{Index: 7, Term: 4, Type: raft.LogNoop}, 0},
+		"another type": {raft.Log{Index: 7, Term: 3, Type: raft.LogNoop, Data: first.Data}, 1},
+		"other data":   {raft.Log{Index: 7, Term: 3, Data: []byte("refund")}, 1},
+	} {
+		rec := newLogRecorder()
+		rec.store(Shard, 3, []*raft.Log{&first})
+		rec.store(Shard, 3, []*raft.Log{&c.second})
+		var r Report
+		rec.checkLogMatching(&r)
+		if len(r.Violations) != c.violations {
+			t.Errorf("%s: got %v, want %d violations", name, r.Violations, c.violations)
+		}
+	}
+}
