@@ -85,6 +85,7 @@ func (p *pipeline) AppendEntries(
 	if isBehind(args) {
 		return nil, errBehind
 	}
+	limitCommitIndex(args)
 	if p.repeats.skip(args) {
 		return nil, nil
 	}

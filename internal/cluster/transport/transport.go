@@ -396,6 +396,7 @@ type RaftTransport struct {
 
 	heartbeats heartbeatPacer
 	layer      *streamLayer
+	requests   chan raft.RPC // to the library's main loop; never closed
 
 	mu          sync.Mutex
 	raft        *raft.Raft
@@ -418,9 +419,10 @@ func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport
 	m.mu.Lock()
 	m.layers[shard] = l
 	m.mu.Unlock()
-	return &RaftTransport{
+	t := &RaftTransport{
 		cfg:         &m.cfg,
 		layer:       l,
+		requests:    make(chan raft.RPC),
 		unreachable: map[raft.ServerID]bool{},
 		Muted:       func() bool { return false },
 		Yields:      func() bool { return false },
@@ -428,22 +430,8 @@ func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport
 			Stream: l, MaxPool: raftPoolMax, Timeout: m.cfg.Timing.RPCTimeout, Logger: log,
 		}),
 	}
-}
-
-// SetHeartbeatHandler makes Close wait for the handler. The Raft library handles a heartbeat on the goroutine of its connection,
-// for which Shutdown does not wait, and panics if it then cannot store a new term (hashicorp/raft v1.7.3, processHeartbeat).
-func (t *RaftTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
-	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
-		t.mu.Lock()
-		if t.closed {
-			t.mu.Unlock()
-			return
-		}
-		t.handling.Add(1)
-		t.mu.Unlock()
-		defer t.handling.Done()
-		handle(rpc)
-	})
+	go t.forwardRequests()
+	return t
 }
 
 // Close closes the shard's connections. After it has returned, no received message uses the shard's stores.
@@ -481,7 +469,7 @@ func (t *RaftTransport) AppendEntriesPipeline(
 }
 
 // AppendEntries sends a request of the Raft library. It delays a heartbeat until the next one is due, and the failure of
-// an append until the follower is back. It may add entries to args: see fillAppend.
+// an append until the follower is back. It may change args: see fillAppend and limitCommitIndex.
 func (t *RaftTransport) AppendEntries(
 	id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
@@ -490,6 +478,7 @@ func (t *RaftTransport) AppendEntries(
 	} else if t.Log != nil {
 		fillAppend(args, t.Log)
 	}
+	limitCommitIndex(args)
 	err := t.AppendEntriesNow(id, address, args, resp)
 	if isHeartbeat(args) {
 		t.recordHeartbeat(id, err)

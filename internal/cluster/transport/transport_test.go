@@ -142,9 +142,10 @@ func (m *member) startGroup(shard holdfast.ShardID) {
 	cfg.ElectionTimeout = timing.ElectionTimeout
 	cfg.LeaderLeaseTimeout = heartbeat
 	cfg.CommitTimeout = commit
-	g.Raft, err = raft.NewRaft(cfg, g.fsm, g.stores.Log, g.stores.Stable, g.stores.Snapshots,
-		m.mux.Transport(shard, cfg.Logger))
+	link := m.mux.Transport(shard, cfg.Logger)
+	g.Raft, err = raft.NewRaft(cfg, g.fsm, g.stores.Log, g.stores.Stable, g.stores.Snapshots, link)
 	must(m.t, err)
+	link.SetRaft(g.Raft)
 	m.groups[shard] = g
 }
 
@@ -380,33 +381,6 @@ func listen(t *testing.T, network *memcluster.Network, name string) *transport.M
 	})
 	must(t, err)
 	return m
-}
-
-// A heartbeat with a new term writes to the shard's stores, which are closed right after the transport.
-func TestCloseWaitsForAReceivedHeartbeat(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		network := memcluster.NewNetwork(1)
-		leader := listen(t, network, "n1")
-		follower := listen(t, network, "n2")
-		here := leader.Transport(1, raftlog.New(slog.New(slog.DiscardHandler)))
-		there := follower.Transport(1, raftlog.New(slog.New(slog.DiscardHandler)))
-		began := make(chan struct{})
-		var handled atomic.Bool
-		there.SetHeartbeatHandler(func(raft.RPC) {
-			close(began)
-			time.Sleep(time.Second)
-			handled.Store(true)
-		})
-		beat := raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("n1:7000")}, Term: 2}
-		go func() { _ = here.AppendEntriesNow("n2-1", "n2:7000", &beat, &raft.AppendEntriesResponse{}) }()
-		<-began
-		must(t, there.Close())
-		if !handled.Load() {
-			t.Error("Close has returned before the heartbeat's handler")
-		}
-		must(t, errors.Join(here.Close(), leader.Close(), follower.Close()))
-		time.Sleep(time.Minute) // for the goroutines of the connection
-	})
 }
 
 func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
