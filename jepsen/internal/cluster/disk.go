@@ -89,7 +89,8 @@ func (d *disks) Close() (err error) {
 	return err
 }
 
-// RemoveDisks deletes the nodes' data and the backups of a closed cluster. The logs of its processes remain.
+// RemoveDisks deletes the nodes' data, the backups and the archives of wiped disks of a closed cluster. The logs of its
+// processes remain.
 func (c *Cluster) RemoveDisks() error {
 	err := errors.Join(os.RemoveAll(c.backups()), os.RemoveAll(c.wipedArchives()))
 	for i := range c.cfg.machines() {
