@@ -38,12 +38,14 @@ func (s *Frontend) CachedEvent() *eventcache.Event {
 	return event
 }
 
-// Sees waits until the frontend's cached summary of the queue satisfies the condition ok.
+// Sees waits until the frontend's cached summary of the queue satisfies the condition ok. A summary from before the
+// shard's last call of visitors does not count: a condition such as "nobody waits" may have been true of it too.
 func (s *Frontend) Sees(what string, ok func(*holdfast.QueueSummary) bool) {
 	s.Cluster.T.Helper()
+	called := s.Cluster.Queue().CalledUpTo
 	Until(s.Cluster.T, what, func() bool {
 		q := s.CachedEvent().Queue()
-		return q != nil && ok(q)
+		return q != nil && q.CalledUpTo >= called && ok(q)
 	})
 }
 
