@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
@@ -239,4 +240,37 @@ func sellUncaptured(t *testing.T, c *client.Client, event holdfast.EventRef, cou
 		do(begins)
 		do(sells)
 	}
+}
+
+// While a check at the deadline waits for the rate limit, the buyer's browser may report the payment. Reading it again
+// would lengthen the queue, so that more deadlines pass before the browser's turn.
+func TestACheckThatWaitedDoesNotReadASoldPayment(t *testing.T) {
+	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+		w.mu.Lock()
+		w.online = false
+		w.mu.Unlock()
+		b := w.begin(1, 1, holdfast.CaptureManual)
+		w.must(w.bank.Act(b.paying.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
+		waiting := make(chan struct{})
+		w.onStep(func(_ context.Context, step string) error {
+			if step == "before fetch" {
+				w.onStep(nil)
+				close(waiting)
+				time.Sleep(time.Second)
+			}
+			return nil
+		})
+		<-waiting
+		before := w.bank.Counts().Reads
+		cluster := holdfast.ClusterIdentity{Cluster: b.quote.Cluster, RestoreEpoch: b.quote.RestoreEpoch}
+		if result, err := w.worker.CheckStatus(w.ctx, b.paying.Ref, cluster); err != nil || result.Order == nil {
+			t.Fatalf("the browser's check found no order: %v", err)
+		}
+		time.Sleep(2 * time.Second)
+		w.await("everything is settled", time.Minute, w.quiet)
+		if reads := w.bank.Counts().Reads - before; reads != 1 {
+			t.Errorf("the payment was read %d times, want once", reads)
+		}
+		w.moneyEqualsSeats()
+	})
 }

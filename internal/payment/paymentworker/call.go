@@ -24,6 +24,9 @@ const (
 // server is busy or down. That is no failure and does not count as a try: the effect is leased again.
 var errPostponed = errors.New("the provider's rate limit is spent on more urgent calls")
 
+// errNotNeeded means that a call sent nothing, because its reason went away while it waited for the rate limit.
+var errNotNeeded = errors.New("the call to the provider is no longer needed")
+
 // CallProvider makes one request to the payment provider through the given function. It waits for the rate limit,
 // applies a timeout, and records the result in the statistics. After a 429 it slows the cluster down and repeats the
 // request. step names the request, so that a test can simulate a crash there with Config.CrashPoint.
@@ -40,6 +43,10 @@ func (w *Worker) CallProvider(
 		callCtx, cancel := context.WithTimeout(ctx, ProviderCallTimeout)
 		err = call(callCtx)
 		cancel()
+		if errors.Is(err, errNotNeeded) {
+			w.limiter.passOn(class)
+			return err
+		}
 		w.stats.countCall(class, err)
 		w.cfg.Dependencies.Observe(dependency.PaymentProvider, outage(err))
 		if class == payment.PriorityReconcile {

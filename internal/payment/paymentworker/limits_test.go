@@ -250,3 +250,20 @@ func TestALongNameOfAWorkerIsCutBetweenLetters(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnneededCallPassesItsPermitToTheNextInLine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := workerOn(t, &longAccount{})
+		defer w.Close()
+		next := waiter{granted: make(chan struct{})}
+		err := w.CallProvider(t.Context(), payment.PriorityFetch, "fetch", func(context.Context) error {
+			synctest.Wait() // until the limiter is idle
+			w.limiter.waiting[payment.PriorityFetch] = []waiter{next}
+			return errNotNeeded
+		})
+		if left := len(w.limiter.waiting[payment.PriorityFetch]); !errors.Is(err, errNotNeeded) || left != 0 {
+			t.Fatalf("got %v, and %d calls still wait; want errNotNeeded and none", err, left)
+		}
+		<-next.granted
+	})
+}

@@ -159,6 +159,16 @@ func (limiter *RateLimiter) start() {
 	}
 }
 
+// passOn gives an unused permit to the call that has waited longest. If none waits, the permit is lost.
+func (limiter *RateLimiter) passOn(class payment.PriorityClass) {
+	limiter.mu.Lock()
+	defer limiter.mu.Unlock()
+	if waiting := limiter.waiting[class]; len(waiting) > 0 {
+		close(waiting[0].granted)
+		limiter.waiting[class] = waiting[1:]
+	}
+}
+
 // removeWaiter removes a caller that gave up. If its permit arrives at the same moment, the permit is lost.
 func (limiter *RateLimiter) removeWaiter(class payment.PriorityClass, granted chan struct{}) {
 	limiter.mu.Lock()

@@ -109,7 +109,10 @@ var ErrForeignPayment = errors.New("the payment belongs to another cluster or ac
 // checkAttempt reads the payment of an attempt from the provider, and reports its state to the shard. Unlike
 // CheckStatus, it also works if the provider's id of the payment is unknown.
 func (x *Executor) checkAttempt(ctx context.Context, attempt paymentAttempt) (CheckResult, error) {
-	p, err := x.fetchOrCreatePayment(ctx, attempt)
+	p, order, err := x.fetchUnlessSold(ctx, attempt)
+	if order != nil {
+		return CheckResult{Order: order}, nil
+	}
 	if payment.KindOf(err) == payment.NotFound {
 		// The provider has no payment for this attempt, so the attempt can never be paid.
 		return x.failAttempt(ctx, attempt, CheckResult{})
@@ -118,6 +121,31 @@ func (x *Executor) checkAttempt(ctx context.Context, attempt paymentAttempt) (Ch
 		return CheckResult{}, err
 	}
 	return x.reportPayment(ctx, attempt, p)
+}
+
+// fetchUnlessSold is fetchOrCreatePayment, but returns the order instead if the buyer's browser has reported the payment
+// while the read waited for the rate limit. Such reads would otherwise lengthen the queue that caused them.
+func (x *Executor) fetchUnlessSold(
+	ctx context.Context, attempt paymentAttempt,
+) (p payment.Payment, order *holdfast.Order, err error) {
+	if attempt.Ref == "" {
+		p, err = x.fetchOrCreatePayment(ctx, attempt)
+		return p, nil, err
+	}
+	queuedAt := x.Now()
+	err = x.CallProvider(ctx, payment.PriorityFetch, "fetch", func(ctx context.Context) (err error) {
+		if x.Now().Sub(queuedAt) >= browserHeadStart {
+			if order = x.paidOrder(ctx, attempt); order != nil {
+				return errNotNeeded
+			}
+		}
+		p, err = x.Provider.Fetch(ctx, attempt.Ref)
+		return err
+	})
+	if order != nil {
+		return payment.Payment{}, order, nil
+	}
+	return p, nil, err
 }
 
 // fetchOrCreatePayment returns an attempt's payment from the provider, or an error of kind NotFound:
