@@ -110,6 +110,8 @@ func TestOnlyHeartbeatsThatChangeNothingTakeTheFastPath(t *testing.T) {
 		}
 		check("of an old term", 2, true)
 		check("of the candidate's term", 3, false)
+		s.transport.SetRaft(nil)
+		check("that arrives before SetRaft", 3, false)
 	})
 }
 
