@@ -262,16 +262,16 @@ func (m *Machine) endBannedOffers(b *ballot) {
 func (s *state) ticketsToCancel(o *orderRecord) ticketSet {
 	used, _ := s.usedTickets(o)
 	if o.State == holdfast.OrderCancelled {
-		return 0
+		return noTickets
 	}
-	return s.openTickets(o) &^ used
+	return s.openTickets(o).without(used)
 }
 
 // cancelIfBanned refunds an order of a cancelled group in full, returns its seats, and tells its buyer. It reports whether it did.
 func (m *Machine) cancelIfBanned(e *event, order orderSlot) bool {
 	o := m.state.orders.At(order)
 	tickets := m.state.ticketsToCancel(o)
-	if tickets == 0 || m.state.strictestBanOfPurchase(e, new(m.state.purchaseOf(o))).Decision != holdfast.BannedAndCancelled {
+	if tickets.isEmpty() || m.state.strictestBanOfPurchase(e, new(m.state.purchaseOf(o))).Decision != holdfast.BannedAndCancelled {
 		return false
 	}
 	m.refundInFull(order, tickets, true)
@@ -289,7 +289,7 @@ func (m *Machine) announceLiftedBan(e *event, order orderSlot) bool {
 	if p := s.purchaseOf(o); s.strictestBanOfPurchase(e, &p).Decision.Bans() || m.isBanned(e, &p.Traits) {
 		return false
 	}
-	m.record(order, changeBanLifted.of(0, 0))
+	m.record(order, changeBanLifted.of(noTickets, 0))
 	return true
 }
 

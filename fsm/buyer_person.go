@@ -98,7 +98,7 @@ func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
 	orders := s.ordersOfPurchase(s.orders.At(s.holds.At(hold).Order))
 	m.setPerson(s.orderID(orders[0]).Hold(), c.Ciphertext)
 	for _, order := range orders {
-		m.record(order, changeDetails.of(0, 0))
+		m.record(order, changeDetails.of(noTickets, 0))
 	}
 	if c.Email { // an order without an address gets none
 		m.emailOrder(&command.EmailOrder{Header: c.Header, Order: c.Order, EmailHash: c.EmailHash})
@@ -198,7 +198,7 @@ func (m *Machine) isNeededByOtherDate(e *event, id holdfast.HoldID) bool {
 	}
 	return slices.ContainsFunc(s.ordersOfPurchase(o), func(order orderSlot) bool {
 		other := s.orders.At(order)
-		return s.outlasts(s.eventOf(other), e) && (s.openTickets(other) != 0 || s.orderView(order).Balance.OwedMinor() > 0)
+		return s.outlasts(s.eventOf(other), e) && (!s.openTickets(other).isEmpty() || s.orderView(order).Balance.OwedMinor() > 0)
 	})
 }
 
@@ -235,7 +235,7 @@ func (m *Machine) eraseBuyer(order orderSlot) {
 		m.erasePayer(s.orders.At(each).Hold)
 		m.eraseImportedHolder(each, holdfast.TransferID{})
 		if wasKnown {
-			m.record(each, changeErased.of(0, 0))
+			m.record(each, changeErased.of(noTickets, 0))
 		}
 	}
 	if purchase.Pending != 0 {
@@ -275,7 +275,7 @@ func (m *Machine) eraseFriendsHash(id holdfast.TransferID) {
 	s.changeAddresses(order, func() { s.transfers.Edit(transfer).EmailHash = holdfast.EmailHash{} })
 	m.eraseImportedHolder(order, id)
 	if x := s.transfers.At(transfer); x.Version != 0 {
-		m.record(order, changeHolderErased.of(1<<x.Index, 0))
+		m.record(order, changeHolderErased.of(ticketAt(x.Index), 0))
 	}
 }
 

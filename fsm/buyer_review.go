@@ -238,7 +238,7 @@ func (s *state) addMembers(e *event, review *holdfast.Review) {
 		if o := item.order; o != nil {
 			member.Code = o.Code
 			// A decision about a mailbox replaces its exemption.
-			if tickets := s.ticketsToCancel(o); tickets != 0 && (!member.Allowed || g.Kind == holdfast.Mailbox) {
+			if tickets := s.ticketsToCancel(o); !tickets.isEmpty() && (!member.Allowed || g.Kind == holdfast.Mailbox) {
 				purchases[o.Purchase] = true
 				g.CancelOrders = len(purchases)
 				g.CancelTickets += s.countAdmissions(o, tickets)

@@ -207,7 +207,7 @@ func (m *Machine) exceedsTierLimit(e *event, r *gateRequest, g holdfast.Group) b
 		o := s.orders.At(order)
 		ended := s.detailsOf(o).Returned
 		if order == r.order {
-			ended |= r.ending
+			ended.add(r.ending)
 		}
 		date := s.eventOf(o)
 		for index, t := range s.ticketsOf(o) {
@@ -252,7 +252,7 @@ func (m *Machine) checkTraitsOfHold(e *event, h *holdRecord, traits *holdfast.Tr
 		tickets: tickets, givenUp: tickets, order: h.Order}
 	if e.limitsTiers {
 		r.chosen = e.unitsOf(h, nil)
-		r.ending = ^ticketSet(0) // an unpaid order does not count beside itself
+		r.ending = everyTicket // an unpaid order does not count beside itself
 	}
 	return m.askGate(e, r)
 }

@@ -138,7 +138,7 @@ func (c *checker) checkOrderMoney() {
 			continue // checkOrders reports the missing details record
 		}
 		details := c.state.detailsOf(o)
-		unrefunded := len(c.state.openTickets(o).numbers())
+		unrefunded := c.state.openTickets(o).count()
 		c.require(unrefunded > 0 || details.FeeStays || details.RemainingMinor == 0, RuleMoney, "%s has no units left, but the value %d",
 			h.ID.Order(), details.RemainingMinor)
 		state := holdfast.PaymentState(0)
@@ -155,7 +155,7 @@ func (c *checker) checkOrderMoney() {
 		case holdfast.OrderUnpaid:
 			ok = paid && o.Payment == 0 && unrefunded > 0 && h.Deadline > 0
 		case holdfast.OrderRefunded, holdfast.OrderExchanged:
-			ok = unrefunded == 0 && (o.State == holdfast.OrderExchanged) == (details.Exchanged != 0) &&
+			ok = unrefunded == 0 && (o.State == holdfast.OrderExchanged) == (!details.Exchanged.isEmpty()) &&
 				(state == holdfast.PaymentCaptured || o.Payment == 0)
 		case holdfast.OrderCancelled:
 			ok = o.Payment == 0 && h.UnitCount == 0 && details.RemainingMinor == 0

@@ -67,25 +67,25 @@ func (c *checker) checkExchangesOf(o *orderRecord, details *orderDetails) {
 	s := &c.state
 	id := s.idOf(o)
 	p := s.purchaseOf(o)
-	replaced := ticketSet(0)
+	replaced := noTickets
 	passedMinor := int64(0)
 	for made := range s.changes.Backward(p.Changes) {
 		if made.Origin == s.slotOf(o) {
-			c.require(replaced&made.Tickets == 0, RulePurchase, "a ticket of %s has two successors", id)
-			replaced |= made.Tickets
+			c.require(!replaced.overlaps(made.Tickets), RulePurchase, "a ticket of %s has two successors", id)
+			replaced.add(made.Tickets)
 			passedMinor += s.creditOf(s.orders.At(made.Order))
 		}
 	}
-	if replaced != details.Exchanged || replaced&^details.Returned != 0 || replaced&(details.ForResale|details.Refunded) != 0 {
+	if replaced != details.Exchanged || !replaced.without(details.Returned).isEmpty() || replaced.overlaps(details.ForResale.with(details.Refunded)) {
 		c.require(false, RulePurchase, "%s has exchanged the tickets %b, but has successors for %b", id, details.Exchanged, replaced)
 	}
 	if given := s.exchangedOf(details); given != passedMinor {
 		c.require(false, RuleMoney, "%s has given %d in exchanges, but its successors have got %d", id, given, passedMinor)
 	}
-	if details.FeeStays && (s.openTickets(o) != 0 || s.endsPurchase(o, nil)) {
+	if details.FeeStays && (!s.openTickets(o).isEmpty() || s.endsPurchase(o, nil)) {
 		c.require(false, RuleMoney, "the fee per order of %s waits for the tickets of other orders, but should not", id)
 	}
-	if details.Quote.OrderFeeMinor > 0 && (s.openTickets(o) != 0 || details.FeeStays) && p.FeeOrder != s.slotOf(o) {
+	if details.Quote.OrderFeeMinor > 0 && (!s.openTickets(o).isEmpty() || details.FeeStays) && p.FeeOrder != s.slotOf(o) {
 		c.require(false, RuleMoney, "%s has the fee per order, which %s carries", id, s.orderID(p.FeeOrder))
 	}
 }

@@ -70,9 +70,9 @@ func (c *checker) checkTicketsOf(o *orderRecord, h *holdRecord, details *orderDe
 	if !seatsMatch || unit != NoSeat {
 		c.require(false, RulePrice, "the tickets of %s have other seats than it owns", id)
 	}
-	if details.Refunded>>count != 0 || details.Returned>>count != 0 ||
-		details.RefundedWithEvent&^details.Refunded != 0 ||
-		details.Returned&^details.Refunded&^details.ForResale&^details.Exchanged != 0 &&
+	if !details.Refunded.with(details.Returned).without(c.state.allTickets(o)).isEmpty() ||
+		!details.RefundedWithEvent.without(details.Refunded).isEmpty() ||
+		!details.Returned.without(details.Refunded).without(details.ForResale).without(details.Exchanged).isEmpty() &&
 			o.State != holdfast.OrderCancelled {
 		c.require(false, RulePrice, "%s has %d tickets, of which %b are refunded and %b returned",
 			id, count, details.Refunded, details.Returned)
@@ -104,7 +104,7 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 		clear(unrounded.Rounding[:])
 		entry := s.entryView(o, &details.Quote, &unrounded).Amounts()
 		sum = sum.Plus(entry)
-		booked = booked ^ record.Tickets
+		booked = booked.differing(record.Tickets)
 		switch record.Kind {
 		case holdfast.LedgerSale, holdfast.LedgerRefund, holdfast.LedgerExchange:
 			c.require(max(entry.Total(), -entry.Total()) == record.AmountMinor, RulePrice,

@@ -19,7 +19,7 @@ func (c *checker) checkTransfers() {
 		details := c.state.orderDetails.At(o.Details)
 		all := c.state.transfersOf(details)
 		transfers += len(all)
-		if len(all) == 0 && details.ForResale == 0 {
+		if len(all) == 0 && details.ForResale.isEmpty() {
 			continue
 		}
 		for index, t := range c.state.ticketsOf(o) {

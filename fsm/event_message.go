@@ -99,8 +99,8 @@ func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.EmailHash, *transfe
 			return address != holdfast.EmailHash{} && isStored
 		}
 		details := s.detailsOf(o)
-		held := s.openTickets(o) &^ details.ForResale
-		buyerHolds := held&^s.transferred(&details) != 0
+		held := s.openTickets(o).without(details.ForResale)
+		buyerHolds := !held.without(s.transferred(&details)).isEmpty()
 		address := s.purchaseOf(o).EmailHash
 		if buyerHolds && isKnown(address, s.hasBuyer(o)) && !yield(address, nil) {
 			return
@@ -128,7 +128,7 @@ func (m *Machine) emailMessage(e *event, order orderSlot) {
 		mail := effectRecord{Kind: holdfast.EffectReceipt, State: holdfast.EffectPending, Order: order, Event: e.index,
 			Reason: holdfast.NotificationMessage, Message: uint8(len(e.Notices.Messages))}
 		if friend != nil {
-			mail.Tickets = 1 << friend.Index
+			mail.Tickets = ticketAt(friend.Index)
 			mail.Subject = aboutTransfer(friend)
 		}
 		m.addEffect(mail)

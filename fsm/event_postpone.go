@@ -191,9 +191,9 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	order := m.state.holds.At(slot).Order
 	o := m.state.orders.At(order)
 	switch {
-	case m.state.openTickets(o) == 0:
+	case m.state.openTickets(o).isEmpty():
 		return holdfast.OK
-	case m.state.returnableTickets(order) == 0:
+	case m.state.returnableTickets(order).isEmpty():
 		return holdfast.ReturnNotAllowed
 	case m.state.refundsWait(o):
 		return holdfast.OrderDisputed
@@ -201,7 +201,7 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	for _, each := range m.state.ordersOfPurchase(o) {
 		other := m.state.orders.At(each)
 		tickets := m.state.returnableTickets(each)
-		if m.state.eventOf(other).id == c.Event && tickets != 0 && !m.state.refundsWait(other) {
+		if m.state.eventOf(other).id == c.Event && !tickets.isEmpty() && !m.state.refundsWait(other) {
 			plan := m.refundInFull(each, tickets, true)
 			m.notifyOfRefundWithoutMoney(&plan)
 		}

@@ -159,7 +159,7 @@ func (m *Machine) describePurchase(e *event, r *gateRequest, order orderSlot, en
 	s := &m.state
 	r.buyer = s.buyerIDOf(order)
 	r.traits = *s.traitsOf(s.orders.At(order))
-	r.givenUp = uint32(len(s.ticketsIn(order, ending&^s.addOnsOf(order))))
+	r.givenUp = uint32(len(s.ticketsIn(order, ending.without(s.addOnsOf(order)))))
 	r.order = order
 	r.ending = ending
 	r.kept = m.ticketsKeptOn(e, order, ending)
@@ -294,7 +294,7 @@ func (m *Machine) checkSeatRules(e *event, p *ticketPlan, rules gateRules) holdf
 	case rules&ruleWheelchairLimit != 0 && accessible.limitedSpaces > e.spacesPerOrder():
 		return holdfast.WheelchairLimit
 	case rules&ruleCompanion != 0 && accessible.hasCompanionAlone(),
-		rules&ruleCompanion != 0 && p.ending != 0 && m.leavesCompanionAlone(e, p.order, p.ending, p.units):
+		rules&ruleCompanion != 0 && !p.ending.isEmpty() && m.leavesCompanionAlone(e, p.order, p.ending, p.units):
 		return holdfast.CompanionAlone
 	case rules&rulePriceType != 0 && e.priceTypeCount > 1 && m.hasForbiddenType(e, p):
 		return holdfast.PriceTypeLimit

@@ -27,7 +27,7 @@ func (d *dateRun) planJoin(step *command.ImportStep, line *newLine, earlier []ne
 	}
 	var leaving ticketSet
 	for _, other := range earlier {
-		leaving |= other.former.set()
+		leaving.add(other.former.set())
 	}
 	return d.planAddOnMoves(former, leaving, 1)
 }
@@ -52,12 +52,12 @@ type addOnMove struct {
 func (d *dateRun) planAddOnMoves(former *importedTicket, leaving ticketSet, newOrders int) (moves []addOnMove, _ query.ImportRefusal) {
 	s := &d.m.state
 	orders := s.ordersOfPurchase(s.orders.At(former.order))
-	if former.isAddOn || s.keepsTicketOnDate(former.order, leaving|former.set()) {
+	if former.isAddOn || s.keepsTicketOnDate(former.order, leaving.with(former.set())) {
 		return nil, 0
 	}
 	for _, order := range orders {
 		addOns := s.addOnsToMove(order, former.e)
-		if addOns == 0 {
+		if addOns.isEmpty() {
 			continue
 		}
 		move, isPossible := d.claimAddOns(order, addOns)
@@ -77,7 +77,7 @@ func (s *state) keepsTicketOnDate(order orderSlot, leaving ticketSet) bool {
 	return slices.ContainsFunc(s.ordersOfPurchase(s.orders.At(order)), func(each orderSlot) bool {
 		staying := s.openTickets(s.orders.At(each))
 		if each == order {
-			staying &^= leaving
+			staying = staying.without(leaving)
 		}
 		isTicket := func(t ticketRecord) bool { return !t.AddOn }
 		return s.dateOf(each) == s.dateOf(order) && slices.ContainsFunc(s.ticketsIn(each, staying), isTicket)
@@ -88,12 +88,12 @@ func (s *state) keepsTicketOnDate(order orderSlot, leaving ticketSet) bool {
 func (s *state) addOnsToMove(order orderSlot, date *event) (addOns ticketSet) {
 	o := s.orders.At(order)
 	if o.Kind == holdfast.SoldElsewhere || s.eventOf(o) != date {
-		return 0
+		return noTickets
 	}
 	open := s.openTickets(o)
 	for index, t := range s.ticketsOf(o) {
 		if open.has(index) && t.AddOn && !date.wasUsed(t) {
-			addOns |= 1 << index
+			addOns.add(ticketAt(index))
 		}
 	}
 	return addOns

@@ -123,7 +123,7 @@ func (r *importRun) sellOrder(d *dateRun, step *command.ImportStep, lines []newL
 			s.tickets.Edit(s.ticketSlot(s.orders.At(order), i)).Original = nameNumber
 		}
 		if line.Import.State == holdfast.ImportSuspended {
-			r.addHistory(order, historyRecord{Kind: holdfast.HistorySuspended, Tickets: 1 << i})
+			r.addHistory(order, historyRecord{Kind: holdfast.HistorySuspended, Tickets: ticketAt(i)})
 		}
 	}
 	r.deliverImportedOrder(order, r.job.Email)

@@ -312,7 +312,7 @@ func (d *dateRun) setSeat(t *importedTicket, unit holdfast.SeatIndex) {
 func (d *dateRun) sellSeats(order orderSlot) {
 	m := d.m
 	hold := m.state.orders.At(order).Hold
-	kept := m.state.ticketsIn(order, ^m.state.detailsOf(m.state.orders.At(order)).Returned)
+	kept := m.state.ticketsIn(order, everyTicket.without(m.state.detailsOf(m.state.orders.At(order)).Returned))
 	m.assignUnits(d.e, hold, seatsOfTickets(kept))
 	for _, t := range kept {
 		if d.e.units.State(t.Seat) == holdfast.Held {

@@ -27,7 +27,7 @@ type importedTicket struct {
 }
 
 func (t *importedTicket) index() int     { return int(t.Number) - 1 }
-func (t *importedTicket) set() ticketSet { return 1 << t.index() }
+func (t *importedTicket) set() ticketSet { return ticketAt(t.index()) }
 
 // importedTicketOf describes the ticket of a record, without its Person.
 func (s *state) importedTicketOf(e *event, record externalRecord) importedTicket {
@@ -62,7 +62,7 @@ func (s *state) completeFromHistory(t *importedTicket, details *orderDetails) {
 		switch x := s.history.At(slot); {
 		case lacksVersion && x.Kind == holdfast.HistoryCodeChanged && x.Tickets.has(t.index()):
 			t.record.Version++
-		case lacksHolder && x.Kind == holdfast.HistoryErased && x.Tickets == 0:
+		case lacksHolder && x.Kind == holdfast.HistoryErased && x.Tickets.isEmpty():
 			t.record.IsErased = true
 		}
 	}
@@ -96,7 +96,7 @@ func (d *dateRun) ticketOn(unit holdfast.SeatIndex) (_ importedTicket, isImporte
 	if o.Kind != holdfast.SoldElsewhere {
 		return importedTicket{}, false
 	}
-	index, _ := s.ticketAt(o, unit, ^s.detailsOf(o).Returned)
+	index, _ := s.ticketAt(o, unit, everyTicket.without(s.detailsOf(o).Returned))
 	return s.importedTicketOf(d.e, s.externalOf(o, index)), true
 }
 
@@ -155,7 +155,7 @@ func (r *importRun) checkTicket(t *importedTicket, step *importStep, line *comma
 func (s *state) hasBoughtHere(order orderSlot) bool {
 	return slices.ContainsFunc(s.ordersOfPurchase(s.orders.At(order)), func(each orderSlot) bool {
 		o := s.orders.At(each)
-		return o.Kind != holdfast.SoldElsewhere && s.openTickets(o) != 0
+		return o.Kind != holdfast.SoldElsewhere && !s.openTickets(o).isEmpty()
 	})
 }
 
@@ -282,7 +282,7 @@ func (c *ticketChange) plan() (refusal query.ImportRefusal) {
 		return query.ImportErasedElsewhere
 	}
 	if c.former != nil && c.former.Purchase == t.Purchase {
-		if c.addOns, refusal = c.d.planAddOnMoves(c.former, 0, 0); refusal != 0 {
+		if c.addOns, refusal = c.d.planAddOnMoves(c.former, noTickets, 0); refusal != 0 {
 			return refusal
 		}
 	}
@@ -424,8 +424,8 @@ func (m *Machine) reinstate(t *importedTicket) {
 	s := &m.state
 	before := s.valueOf(s.orders.At(t.order))
 	details := m.editDetails(t.order)
-	details.Refunded &^= t.set()
-	details.Returned &^= t.set()
+	details.Refunded = details.Refunded.without(t.set())
+	details.Returned = details.Returned.without(t.set())
 	o := s.orders.Edit(t.order)
 	o.State = holdfast.OrderPaid
 	if !t.isAddOn {
@@ -506,7 +506,7 @@ func (c *ticketChange) announce(moves bool, reissue holdfast.HistoryKind) {
 	}
 	hasOtherCode := reissue == holdfast.HistoryCodeChanged || c.hasNewCode && t.IsHeldHere
 	if hasOtherCode || c.renames || !t.Ended && t.Import != line.Import {
-		c.record(t.order, changeDetails.of(0, 0))
+		c.record(t.order, changeDetails.of(noTickets, 0))
 	}
 	isOutdated := wasSuspended || reissue == holdfast.HistoryCodeChanged || moves && reissue == 0
 	if needsEmail && isOutdated && !isSuspended {

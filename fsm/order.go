@@ -59,13 +59,13 @@ func (m *Machine) markUnpaid(payment paymentSlot) {
 
 	o := m.state.orders.Edit(order)
 	o.Payment = 0
-	if m.state.openTickets(o) == 0 {
+	if m.state.openTickets(o).isEmpty() {
 		o.State = holdfast.OrderRefunded
 		m.removePromoUse(payment)
 		m.noteResalesOf(order)
 		failed.changeKind = failed.withoutEmail()
 		m.record(order, failed)
-		m.emailBuyer(order, changeCancelled.of(0, 0)) // they were promised a refund, but were never charged
+		m.emailBuyer(order, changeCancelled.of(noTickets, 0)) // they were promised a refund, but were never charged
 		return
 	}
 	o.State = holdfast.OrderUnpaid
@@ -89,7 +89,7 @@ func (m *Machine) cancelUnpaidOrder(slot holdSlot) {
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
 	m.cancelOrder(slot)
-	m.record(h.Order, changeCancelled.of(0, 0))
+	m.record(h.Order, changeCancelled.of(noTickets, 0))
 }
 
 // cancelOrder ends an order that was never paid, and whose ledger has no revenue left. slot is that of its hold.
@@ -97,7 +97,7 @@ func (m *Machine) cancelOrder(slot holdSlot) {
 	h := *m.state.holds.At(slot)
 	e := m.state.events[h.Event]
 	_, inside := m.state.usedTickets(m.state.orders.At(h.Order))
-	inside &^= m.state.detailsOf(m.state.orders.At(h.Order)).Returned
+	inside = inside.without(m.state.detailsOf(m.state.orders.At(h.Order)).Returned)
 	m.returnSeats(slot, m.state.allTickets(m.state.orders.At(h.Order)))
 	o := m.state.orders.Edit(h.Order)
 	details := m.editDetails(h.Order)
@@ -135,7 +135,7 @@ func (m *Machine) returnSeats(slot holdSlot, tickets ticketSet) {
 	for _, unit := range released {
 		m.transitionUnit(e, unit, holdfast.Sold, holdfast.Available, slot)
 	}
-	details.Returned |= tickets
+	details.Returned.add(tickets)
 	changed := m.state.holds.Edit(slot)
 	changed.UnitCount = uint8(len(kept))
 	changed.Amount = amount
@@ -151,7 +151,7 @@ func (m *Machine) returnSeats(slot holdSlot, tickets ticketSet) {
 func (m *Machine) updateEndedOrder(slot holdSlot) {
 	h := *m.state.holds.At(slot)
 	o := m.state.orders.Edit(h.Order)
-	switch hasTickets := m.state.openTickets(o) != 0; {
+	switch hasTickets := !m.state.openTickets(o).isEmpty(); {
 	case o.State == holdfast.OrderUnpaid && hasTickets:
 		m.voidOutdatedAttempt(&h)
 	case o.State == holdfast.OrderUnpaid:
@@ -161,7 +161,7 @@ func (m *Machine) updateEndedOrder(slot holdSlot) {
 		m.holdTimers.Remove(slot)
 		m.state.holds.Edit(slot).Deadline = 0
 	case o.State != holdfast.OrderPaid, hasTickets:
-	case m.state.detailsOf(o).Exchanged != 0:
+	case !m.state.detailsOf(o).Exchanged.isEmpty():
 		o.State = holdfast.OrderExchanged
 	default:
 		o.State = holdfast.OrderRefunded

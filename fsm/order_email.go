@@ -51,7 +51,7 @@ func (m *Machine) emailAgain(named orderSlot) {
 	m.addHistory(named, historyRecord{Kind: holdfast.HistoryEmailRequested})
 	order := s.orderToEmailAgain(s.ordersOfPurchase(s.orders.At(named)))
 	o := s.orders.At(order)
-	m.emailBuyer(order, unlisted(s.reasonToEmailAgain(s.eventOf(o), o), 0).of(0, 0))
+	m.emailBuyer(order, unlisted(s.reasonToEmailAgain(s.eventOf(o), o), 0).of(noTickets, 0))
 }
 
 // orderToEmailAgain returns the order whose state matters most to the buyer of a purchase: the oldest with a valid ticket,
@@ -63,7 +63,7 @@ func (s *state) orderToEmailAgain(orders []orderSlot) orderSlot {
 		}
 	}
 	for _, order := range orders {
-		if s.openTickets(s.orders.At(order)) != 0 {
+		if !s.openTickets(s.orders.At(order)).isEmpty() {
 			return order
 		}
 	}

@@ -102,7 +102,7 @@ func (s *state) topicViews(email *effectRecord) (views []holdfast.EmailTopic) {
 
 func (t *topicRecord) fields(c *wire.Codec) {
 	c.Fixed(1, t.Order[:])
-	wire.Uint(c, 2, &t.Tickets)
+	t.Tickets.field(c, 2)
 	wire.Int(c, 3, &t.AmountMinor)
 	wire.Uint(c, 4, &t.Refund)
 	wire.Uint(c, 5, &t.Reason)

@@ -73,9 +73,9 @@ func (m *Machine) findOrderToChange(e *event, c *command.OrderChange, byStaff bo
 	}
 	r.order = h.Order
 	for _, number := range c.Tickets {
-		r.tickets |= 1 << (number - 1)
+		r.tickets.add(ticketAt(number - 1))
 	}
-	if r.tickets&^m.state.allTickets(m.state.orders.At(r.order)) != 0 {
+	if !r.tickets.without(m.state.allTickets(m.state.orders.At(r.order))).isEmpty() {
 		return r, holdfast.SeatNotInOrder
 	}
 	return r, m.state.checkExchange(m.state.orders.At(r.order), r.tickets)
@@ -86,7 +86,7 @@ func (s *state) checkExchange(o *orderRecord, tickets ticketSet) holdfast.Outcom
 	details := s.detailsOf(o)
 	// An order that gives its money away must never return to unpaid.
 	isUnsettled := o.State == holdfast.OrderCapturing || o.State == holdfast.OrderUnpaid || s.invoiceDue(o, &details) > 0
-	if tickets != 0 && isUnsettled {
+	if !tickets.isEmpty() && isUnsettled {
 		return holdfast.OrderNotPaid
 	}
 	for index, t := range s.ticketsOf(o) {
@@ -99,7 +99,7 @@ func (s *state) checkExchange(o *orderRecord, tickets ticketSet) holdfast.Outcom
 		}
 	}
 	// The price of an imported ticket is with its seller, so it cannot pay for another.
-	if tickets&s.transferred(&details) != 0 || tickets != 0 && o.Kind == holdfast.SoldElsewhere || !s.hasRoomForChange(o) {
+	if tickets.overlaps(s.transferred(&details)) || !tickets.isEmpty() && o.Kind == holdfast.SoldElsewhere || !s.hasRoomForChange(o) {
 		return holdfast.ChangeNotAllowed
 	}
 	return holdfast.OK
@@ -138,7 +138,7 @@ func (m *Machine) planChange(e *event, r changeRequest, units []holdfast.SeatInd
 	if tickets == 0 || e.spec.Currency != s.eventOf(o).spec.Currency {
 		return plan, holdfast.ChangeNotAllowed
 	}
-	if r.tickets != 0 && m.hasReturnedAny(r.order, e, units) {
+	if !r.tickets.isEmpty() && m.hasReturnedAny(r.order, e, units) {
 		return plan, holdfast.ChangeNotAllowed
 	}
 	plan.price(s, e)

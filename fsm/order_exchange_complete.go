@@ -115,7 +115,7 @@ func (m *Machine) completeChange(
 	if isAtCounter {
 		cashier = m.state.cashierNumber(e, m.author)
 	}
-	if plan.tickets != 0 {
+	if !plan.tickets.isEmpty() {
 		m.endExchangedTickets(plan)
 		m.takeSeatsInPlace(e, slot, plan)
 		if plan.difference() <= 0 {
@@ -132,7 +132,7 @@ func (m *Machine) completeChange(
 		sold.CountsPromo = true
 	}
 	order := m.makeOrder(e, slot, sold, details, ref)
-	if plan.tickets != 0 && s.clusterVersion >= 2 {
+	if !plan.tickets.isEmpty() && s.clusterVersion >= 2 {
 		s.setLines(s.orders.At(order), plan.billLines(s, e))
 	}
 	if plan.waiver == waivedByStaff && plan.newMinor > plan.oldMinor {
@@ -144,20 +144,20 @@ func (m *Machine) completeChange(
 	if payment != 0 && e.units.TicketsAmong(plan.units) > 0 {
 		m.addCard(order, s.payments.At(payment).Traits[holdfast.Card])
 	}
-	m.grantRefunds(order, plan.refunds, 0)
+	m.grantRefunds(order, plan.refunds, noTickets)
 	if payment != 0 {
 		m.attachPaymentToOrder(order, payment)
 	}
 	m.noteResalesOf(order)
-	if plan.tickets == 0 {
-		m.record(plan.order, changeAddOnsBought.of(0, plan.quote.TotalMinor))
-		m.record(order, changeSold.of(0, 0))
+	if plan.tickets.isEmpty() {
+		m.record(plan.order, changeAddOnsBought.of(noTickets, plan.quote.TotalMinor))
+		m.record(order, changeSold.of(noTickets, 0))
 		return
 	}
 	m.record(plan.order, changeExchanged.of(plan.tickets, plan.old.owed))
 	m.record(order, changeReplaces.of(s.allTickets(s.orders.At(order)), plan.old.owed))
 	if len(plan.refunds) > 0 {
-		m.record(order, refundGranted(0, -plan.difference(), plan.refunds))
+		m.record(order, refundGranted(noTickets, -plan.difference(), plan.refunds))
 	}
 	m.sendRefunds(plan.refunds)
 	m.requireBalance(origin.Payment)
@@ -167,7 +167,7 @@ func (m *Machine) completeChange(
 func (m *Machine) endExchangedTickets(plan *changePlan) {
 	hold := m.state.orders.At(plan.order).Hold
 	m.cancelTransfers(plan.order, plan.tickets)
-	m.editDetails(plan.order).Exchanged |= plan.tickets
+	m.editDetails(plan.order).Exchanged.add(plan.tickets)
 	plan.old.entry.setTenders(plan.refunds, holdfast.TenderExchange)
 	m.book(plan.order, plan.old.entry)
 	m.setValue(plan.order, &plan.old.after)

@@ -43,8 +43,8 @@ func (p *changePlan) keptStaffDiscount(s *state, basket eventspec.Basket) events
 	}
 	addOns := s.addOnsOf(p.order)
 	return eventspec.Discounts{
-		TicketsMinor: keep(p.tickets&^addOns, basket.PriceMinor-basket.AddOnsMinor),
-		AddOnsMinor:  keep(p.tickets&addOns, basket.AddOnsMinor),
+		TicketsMinor: keep(p.tickets.without(addOns), basket.PriceMinor-basket.AddOnsMinor),
+		AddOnsMinor:  keep(p.tickets.among(addOns), basket.AddOnsMinor),
 	}
 }
 
@@ -65,7 +65,7 @@ func (p *changePlan) billLines(s *state, e *event) []eventspec.Line {
 	}
 	kept := make([]int64, len(lines))
 	upgrades := make([]int64, len(lines))
-	ending := s.ticketsIn(p.order, p.tickets&^s.addOnsOf(p.order))
+	ending := s.ticketsIn(p.order, p.tickets.without(s.addOnsOf(p.order)))
 	for i, old := range ending[:min(len(ending), tickets)] {
 		rise := lines[i].PriceMinor - old.PriceMinor
 		kept[i] = max(old.DiscountMinor+min(rise, 0), 0)

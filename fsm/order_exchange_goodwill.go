@@ -59,7 +59,7 @@ func (s *state) withKeptByExchanges(plans refundPlans) refundPlans {
 	}
 	ending := ticketsByOrder{}
 	for i := range plans {
-		ending[plans[i].order] |= plans[i].tickets
+		ending[plans[i].order] = ending[plans[i].order].with(plans[i].tickets)
 	}
 	changes := s.changes.Values(s.purchaseOf(s.orders.At(plans[0].order)).Changes)
 	for i, c := range changes {
@@ -97,7 +97,7 @@ func (s *state) keptBy(c changeRecord) int64 {
 func (s *state) endsSuccessors(changes []changeRecord, ending ticketsByOrder) (endsAny bool) {
 	successors := []orderSlot{changes[0].Order}
 	for _, c := range changes[1:] {
-		if c.Tickets != 0 && slices.Contains(successors, c.Origin) {
+		if !c.Tickets.isEmpty() && slices.Contains(successors, c.Origin) {
 			successors = append(successors, c.Order)
 		}
 	}
@@ -105,7 +105,7 @@ func (s *state) endsSuccessors(changes []changeRecord, ending ticketsByOrder) (e
 		if s.openTickets(s.orders.At(order)) != ending[order] {
 			return false
 		}
-		endsAny = endsAny || ending[order] != 0
+		endsAny = endsAny || !ending[order].isEmpty()
 	}
 	return endsAny
 }

@@ -89,7 +89,7 @@ func (m *Machine) planChoice(e *event, c *changeChoice, pick pickFunc) (changeRe
 		return r, outcome
 	case p.tickets != p.givenUp:
 		return r, holdfast.ChangeNotAllowed
-	case len(units) == 0 && r.inPlace.Tickets == 0: // to end add-ons for nothing new is a refund
+	case len(units) == 0 && r.inPlace.Tickets.isEmpty(): // to end add-ons for nothing new is a refund
 		return r, holdfast.SelectionInvalid
 	case len(units)+len(r.inPlace.Tickets.numbers()) > holdfast.UnitsPerHoldMax:
 		return r, holdfast.HoldTooLarge
@@ -106,7 +106,7 @@ func (m *Machine) beginPlanOfChoice(e *event, c *changeChoice) (changeRequest, h
 	p := m.beginPlan(e, gateRequest{network: c.network}, 0, holdfast.Public)
 	if lookup == holdfast.OK {
 		if s.dateOf(r.order) == e && c.keepsAddOns() {
-			r.tickets &^= s.addOnsOf(r.order)
+			r.tickets = r.tickets.without(s.addOnsOf(r.order))
 		}
 		m.describePurchase(e, &p.gateRequest, r.order, r.tickets)
 		p.countsFor = cmp.Or(s.holds.At(s.orders.At(r.order).Hold).Network, c.network)
@@ -123,7 +123,7 @@ func (m *Machine) beginPlanOfChoice(e *event, c *changeChoice) (changeRequest, h
 		return r, holdfast.SelectionInvalid
 	case lookup != holdfast.OK:
 		return r, lookup
-	case r.tickets == 0 && !selectsAnything(c.selections), len(c.types) > int(p.tickets):
+	case r.tickets.isEmpty() && !selectsAnything(c.selections), len(c.types) > int(p.tickets):
 		return r, holdfast.SelectionInvalid
 	case !c.byStaff && !s.offersChangeToBuyer(e, &r):
 		return r, holdfast.ChangeNotAllowed
@@ -161,7 +161,7 @@ func selectsAnything(selections []command.SeatSelection) bool {
 func (s *state) offersChangeToBuyer(e *event, r *changeRequest) bool {
 	from := s.dateOf(r.order).spec
 	takesExchanges := from.Exchanges.IsOpen(from, s.wallMs) && e.spec.Exchanges.Enabled
-	return (r.tickets == 0 || takesExchanges) && s.hasChangeHoldsLeft(s.orders.At(r.order))
+	return (r.tickets.isEmpty() || takesExchanges) && s.hasChangeHoldsLeft(s.orders.At(r.order))
 }
 
 // accessCodeOfPurchase returns the slot, on the date e, of the code with which an order was made, or else the nearest order
@@ -185,7 +185,7 @@ func (m *Machine) accessCodeOfPurchase(e *event, order orderSlot) accesscode.Slo
 // A buyer's ticket that may not have that type gets the default.
 func (m *Machine) planTypesOfChange(e *event, c *changeChoice, r *changeRequest) {
 	s := &m.state
-	ending := r.tickets &^ s.addOnsOf(r.order)
+	ending := r.tickets.without(s.addOnsOf(r.order))
 	old := s.ticketsIn(r.order, ending)
 	seats := slices.Clone(m.plan.units)
 	types := make([]holdfast.PriceTypeIndex, len(old))

@@ -67,7 +67,7 @@ func (p *changePlan) price(s *state, e *event) {
 // purchase has had its use.
 func (p *changePlan) keptPromo(s *state, e *event) *eventspec.Promo {
 	code := s.detailsOf(s.orders.At(p.order)).Promo
-	if p.tickets == 0 || code == (holdfast.PromoCode{}) {
+	if p.tickets.isEmpty() || code == (holdfast.PromoCode{}) {
 		return nil
 	}
 	return e.paymentRules.Promo(code)
@@ -102,7 +102,7 @@ func (p *changePlan) chooseWaiver(s *state, e *event) waiver {
 	}
 	currency, _ := e.spec.Currency.Rule()
 	isUnchargeable := p.difference() > 0 && p.difference() < currency.ChargeMin
-	if p.byStaff || p.tickets == 0 || !isUnchargeable {
+	if p.byStaff || p.tickets.isEmpty() || !isUnchargeable {
 		return notWaived
 	}
 	lines, _ := s.sumLines(s.orders.At(p.order), &p.old.after.quote, p.tickets, false)

@@ -134,7 +134,7 @@ func (all *changeNotices) addLosses(
 func (m *Machine) noticesOfOtherTickets(e *event, plan *changePlan) (all changeNotices) {
 	from := m.state.dateOf(plan.order)
 	left := m.ticketsKeptOn(from, plan.order, plan.tickets)
-	leavesDate := from != e && plan.tickets != 0
+	leavesDate := from != e && !plan.tickets.isEmpty()
 	leavesNoTicket := leavesDate && from.units.TicketsAmong(seatsOfTickets(left)) == 0
 	leavesCompanion := m.leavesCompanionAlone(e, plan.order, plan.tickets, plan.units)
 	for _, t := range left {

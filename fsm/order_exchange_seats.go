@@ -30,12 +30,12 @@ type exchangeSearch struct {
 func (x *exchangeSearch) findUnits() ([]holdfast.SeatIndex, holdfast.Outcome) {
 	m := x.machine
 	r := x.request
-	ending := r.tickets &^ m.state.addOnsOf(r.order)
+	ending := r.tickets.without(m.state.addOnsOf(r.order))
 	asked := slices.DeleteFunc(slices.Clone(x.choice.selections), isAddOnSelection)
 	if r.byStaff && x.from == x.to && m.plan.tickets == m.plan.givenUp {
 		asked = x.leaveInPlace(ending, asked)
 	}
-	x.moving = m.state.ticketsIn(r.order, ending&^r.inPlace.Tickets)
+	x.moving = m.state.ticketsIn(r.order, ending.without(r.inPlace.Tickets))
 	addOns, ok := x.addOnSelections()
 	if !ok {
 		return nil, holdfast.AddOnUnavailable
@@ -84,11 +84,11 @@ func (x *exchangeSearch) leaveInPlace(ending ticketSet, asked []command.SeatSele
 		isGeneral := x.to.spec.Sections[section].General()
 		switch isNamed := i < len(named); {
 		case isNamed && (named[i] == old[i].Seat || isGeneral && units.Section(named[i]) == section):
-			*inPlace |= 1 << (number - 1)
+			inPlace.add(ticketAt(number - 1))
 		case isNamed:
 			rest = append(rest, selectSeat(named[i]))
 		case isGeneral && byQuantity[i-len(named)].Section == section:
-			*inPlace |= 1 << (number - 1)
+			inPlace.add(ticketAt(number - 1))
 			byQuantity[i-len(named)].Count--
 		}
 	}
@@ -259,7 +259,7 @@ func (m *Machine) replacedSeats(e *event, r *changeRequest) []holdfast.SeatIndex
 	if m.state.dateOf(r.order) != e {
 		return nil
 	}
-	return seatsOfTickets(m.state.ticketsIn(r.order, r.tickets&^r.inPlace.Tickets))
+	return seatsOfTickets(m.state.ticketsIn(r.order, r.tickets.without(r.inPlace.Tickets)))
 }
 
 // ticketsCountedTwice returns, for each day of a festival, the places that both the old and the new tickets of pending changes

@@ -122,15 +122,15 @@ func (m *Machine) giveOutTickets(c *command.GiveOutTickets) holdfast.Outcome {
 	var tickets ticketSet
 	for index := range s.ticketsOf(o) {
 		if s.ticketStatus(o, &details, index) == holdfast.TicketValid {
-			tickets |= 1 << index
+			tickets.add(ticketAt(index))
 		}
 	}
-	tickets &^= s.transferred(&details)
+	tickets = tickets.without(s.transferred(&details))
 	isRepeat := func(x *historyRecord) bool {
 		isSame := x.Kind == holdfast.HistoryGivenOut && x.Tickets == tickets && e.cashier(x.Author) == m.auditedAuthor
 		return isSame && s.wallMs-x.AtMs < givenOutAgainMs
 	}
-	if tickets != 0 && !slices.ContainsFunc(s.historyOf(&details), isRepeat) {
+	if !tickets.isEmpty() && !slices.ContainsFunc(s.historyOf(&details), isRepeat) {
 		m.addHistory(order, historyRecord{Kind: holdfast.HistoryGivenOut, Tickets: tickets})
 	}
 	return holdfast.OK
@@ -199,7 +199,7 @@ func (s *state) validateHistory(o *orderRecord) error {
 	details := s.detailsOf(o)
 	e := s.events[s.holds.At(o.Hold).Event]
 	for _, x := range s.historyOf(&details) {
-		if !x.Kind.Valid() || x.Tickets&^s.allTickets(o) != 0 || int(max(x.From, x.To)) >= e.units.Len() ||
+		if !x.Kind.Valid() || !x.Tickets.without(s.allTickets(o)).isEmpty() || int(max(x.From, x.To)) >= e.units.Len() ||
 			int(x.Author) > len(e.Cashiers) {
 			return fmt.Errorf("invalid entry of a history: %+v", *x)
 		}
@@ -210,7 +210,7 @@ func (s *state) validateHistory(o *orderRecord) error {
 func (x *historyRecord) fields(c *wire.Codec) {
 	wire.Int(c, 1, &x.AtMs)
 	wire.Int(c, 2, &x.AmountMinor)
-	wire.Uint(c, 3, &x.Tickets)
+	x.Tickets.field(c, 3)
 	wire.Uint(c, 4, &x.From)
 	wire.Uint(c, 5, &x.To)
 	wire.Uint(c, 6, &x.Author)

@@ -48,7 +48,7 @@ func (m *Machine) importOrder(e *event, c *command.ImportOrder) holdfast.Outcome
 		e.external.addImport(&r)
 		e.putExternal(e.withSellersCode(r, t.Code, 0))
 		if t.Import.State == holdfast.ImportSuspended {
-			m.addHistory(order, historyRecord{Kind: holdfast.HistorySuspended, Tickets: 1 << i})
+			m.addHistory(order, historyRecord{Kind: holdfast.HistorySuspended, Tickets: ticketAt(i)})
 		}
 	}
 	m.deliverImportedOrder(order, c.Email)
@@ -79,10 +79,10 @@ func (m *Machine) sellImportedHold(e *event, slot holdSlot, purchase purchaseSlo
 // deliverImportedOrder emails a new order if its buyer is to get it, or if one of its tickets has no code of its seller.
 func (m *Machine) deliverImportedOrder(order orderSlot, email bool) {
 	s := &m.state
-	needsCodes := s.ticketsWithoutExternalCode(s.orders.At(order)) != 0
+	needsCodes := !s.ticketsWithoutExternalCode(s.orders.At(order)).isEmpty()
 	s.takePoolCodes(s.orders.At(order), false)
 	if email || needsCodes {
-		m.emailBuyer(order, changeSold.of(0, 0))
+		m.emailBuyer(order, changeSold.of(noTickets, 0))
 	}
 }
 
@@ -229,7 +229,7 @@ func (m *Machine) updateImport(e *event, c *command.UpdateImport) holdfast.Outco
 	if c.Import.State == holdfast.ImportCancelled {
 		r.Import.State = holdfast.ImportCancelled
 		e.putExternal(r)
-		m.cancelImported(order, 1<<index)
+		m.cancelImported(order, ticketAt(index))
 		return holdfast.OK
 	}
 
@@ -249,9 +249,9 @@ func (m *Machine) updateImport(e *event, c *command.UpdateImport) holdfast.Outco
 	isSuspended := c.Import.State == holdfast.ImportSuspended
 	resumes := r.Import.State == holdfast.ImportSuspended && !isSuspended
 	if resumes {
-		m.addHistory(order, historyRecord{Kind: holdfast.HistoryResumed, Tickets: 1 << index})
+		m.addHistory(order, historyRecord{Kind: holdfast.HistoryResumed, Tickets: ticketAt(index)})
 	} else if isSuspended && r.Import.State != holdfast.ImportSuspended {
-		m.addHistory(order, historyRecord{Kind: holdfast.HistorySuspended, Tickets: 1 << index})
+		m.addHistory(order, historyRecord{Kind: holdfast.HistorySuspended, Tickets: ticketAt(index)})
 	}
 	r.Import = c.Import
 	switch {
@@ -261,12 +261,12 @@ func (m *Machine) updateImport(e *event, c *command.UpdateImport) holdfast.Outco
 	default:
 		s.tickets.Edit(ticket).Version++
 		r = e.withSellersCode(r, c.Code, s.tickets.At(ticket).Version)
-		m.addHistory(order, historyRecord{Kind: holdfast.HistoryCodeChanged, Tickets: 1 << index})
+		m.addHistory(order, historyRecord{Kind: holdfast.HistoryCodeChanged, Tickets: ticketAt(index)})
 	}
 	e.putExternal(r)
-	m.record(order, changeDetails.of(0, 0))
+	m.record(order, changeDetails.of(noTickets, 0))
 	if resumes && r.codeOf(s.tickets.At(ticket).Version) == "" {
-		m.emailTicketsAgain(order, 1<<index)
+		m.emailTicketsAgain(order, ticketAt(index))
 	}
 	return holdfast.OK
 }
@@ -281,7 +281,7 @@ func (m *Machine) cancelImported(order orderSlot, tickets ticketSet) {
 			m.applyRefund(new(s.planRefund(lines, 0, false)), true)
 		}
 	}
-	for _, t := range s.ticketsIn(order, inside&tickets) {
+	for _, t := range s.ticketsIn(order, inside.among(tickets)) {
 		m.keepSeatOfGuest(s.eventOf(&o), t.Seat)
 	}
 }

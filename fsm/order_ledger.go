@@ -168,7 +168,7 @@ func (s *state) valueOf(o *orderRecord) orderValue {
 	v := orderValue{quote: details.Quote, remaining: details.RemainingMinor, kept: details.Kept, feesRefunded: details.FeesRefunded}
 	v.unassigned = details.UnassignedMinor
 	v.open = s.openTickets(o)
-	v.orderFee = v.open != 0 || details.FeeStays
+	v.orderFee = !v.open.isEmpty() || details.FeeStays
 	s.sumOpenLines(o, &v)
 	return v
 }
@@ -246,7 +246,7 @@ func (s *state) newEntry(order orderSlot, kind holdfast.LedgerEntryKind, minor i
 	before, after *orderValue) entryRecord {
 	entry := entryRecord{
 		AtMs: s.wallMs, Kind: kind, AmountMinor: minor,
-		Tickets: before.open ^ after.open, OrderFee: before.orderFee != after.orderFee,
+		Tickets: before.open.differing(after.open), OrderFee: before.orderFee != after.orderFee,
 		Kept: after.kept.minus(before.kept), Credit: before.credit().minus(after.credit()),
 		RefundedFees: before.refundedFees.minus(after.refundedFees),
 	}
@@ -260,9 +260,9 @@ func (m *Machine) setValue(order orderSlot, v *orderValue) {
 	details.RemainingMinor = v.remaining
 	details.Kept = v.kept
 	details.FeesRefunded = v.feesRefunded
-	details.FeeStays = v.orderFee && v.open == 0
+	details.FeeStays = v.orderFee && v.open.isEmpty()
 	details.UnassignedMinor = 0
-	if v.open != 0 && v.unassigned > 0 {
+	if !v.open.isEmpty() && v.unassigned > 0 {
 		details.UnassignedMinor = min(v.unassigned, v.lines.Total()-v.remaining)
 	}
 	m.updateAttention(order)
@@ -271,7 +271,7 @@ func (m *Machine) setValue(order orderSlot, v *orderValue) {
 // book adds an entry to an order's ledger, and gives it a receipt or credit note if it moves money. It leaves out an
 // entry that changes no revenue if the ledger is full.
 func (m *Machine) book(order orderSlot, entry entryRecord) {
-	changesRevenue := entry.Tickets != 0 || entry.OrderFee || entry.hasSums()
+	changesRevenue := !entry.Tickets.isEmpty() || entry.OrderFee || entry.hasSums()
 	if !changesRevenue && m.state.isLedgerFull(m.state.orders.At(order)) {
 		return
 	}

@@ -146,7 +146,7 @@ func (m *Machine) record(order orderSlot, c change) {
 	m.orderChanged(order)
 	m.state.takePoolCodes(m.state.orders.At(order), false)
 	for _, seat := range c.seats {
-		m.addHistory(order, historyRecord{Kind: c.history, Tickets: 1 << seat.index, From: seat.from, To: seat.to})
+		m.addHistory(order, historyRecord{Kind: c.history, Tickets: ticketAt(seat.index), From: seat.from, To: seat.to})
 	}
 	if c.history != 0 && c.history != holdfast.HistoryReseated && c.history != holdfast.HistoryMoved {
 		m.addHistory(order, historyRecord{Kind: c.history, Detail: uint8(c.ledger), Tickets: c.tickets,
@@ -160,7 +160,7 @@ func (m *Machine) record(order orderSlot, c change) {
 		m.addEffect(m.state.messageOf(holdfast.EffectNotify, order, c))
 	}
 	if c.options&emailsFriends != 0 {
-		tickets := ^ticketSet(0)
+		tickets := everyTicket
 		if c.options&itemized != 0 {
 			tickets = c.tickets
 		}

@@ -29,7 +29,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	}
 	h := *m.state.holds.At(slot)
 	tickets, inOrder := m.state.selectTickets(m.state.orders.At(h.Order), c.From)
-	if !inOrder || tickets&m.state.detailsOf(m.state.orders.At(h.Order)).ForResale != 0 {
+	if !inOrder || tickets.overlaps(m.state.detailsOf(m.state.orders.At(h.Order)).ForResale) {
 		return holdfast.SeatNotInOrder
 	}
 	for i, from := range c.From {

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"math/bits"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -184,7 +183,7 @@ func (m *Machine) notifyOrRefund(e *event, order orderSlot, reason holdfast.Noti
 	switch {
 	case reason == holdfast.NotificationBanLifted:
 		return m.announceLiftedBan(e, order)
-	case m.state.openTickets(&o) == 0:
+	case m.state.openTickets(&o).isEmpty():
 		return false
 	case reason == holdfast.NotificationBanned:
 		return m.cancelIfBanned(e, order)
@@ -192,13 +191,13 @@ func (m *Machine) notifyOrRefund(e *event, order orderSlot, reason holdfast.Noti
 		m.emailMessage(e, order)
 		return true
 	case reason != holdfast.NotificationEventCancelled:
-		m.record(order, changeOfEvent(reason).of(0, 0))
+		m.record(order, changeOfEvent(reason).of(noTickets, 0))
 		return true
 	}
 	// Record the refund even if the payment is disputed. In that case the refund waits for the bank's decision, and is
 	// not paid out if a chargeback returns the money.
 	m.refundInFull(order, m.state.openTickets(&o), false)
-	m.record(order, changeOfEvent(reason).of(0, 0))
+	m.record(order, changeOfEvent(reason).of(noTickets, 0))
 	return true
 }
 
@@ -218,12 +217,12 @@ func (sv *StateView) Affected(id holdfast.EventID, allDates bool) (a holdfast.Af
 	var refunds refundForecast
 	for _, slot := range orders {
 		o := s.orders.At(slot)
-		if s.openTickets(o) == 0 {
+		if s.openTickets(o).isEmpty() {
 			continue
 		}
 		a.Orders++
 		used, _ := s.usedTickets(o)
-		a.Entered += int64(bits.OnesCount64(uint64(used & s.openTickets(o))))
+		a.Entered += int64(used.among(s.openTickets(o)).count())
 		if len(buyers) == 0 {
 			a.Example = s.holds.At(o.Hold).ID.Order()
 		}

@@ -112,7 +112,7 @@ func (m *Machine) sendRefunds(refunds []refundRecord) {
 
 // exchangedOf returns what has gone from an order to those that replace its tickets.
 func (s *state) exchangedOf(details *orderDetails) (minor int64) {
-	if details.Exchanged == 0 {
+	if details.Exchanged.isEmpty() {
 		return 0
 	}
 	for _, entry := range s.entriesOf(details) {

@@ -229,7 +229,7 @@ func (m *Machine) payNewOrder(order orderSlot, payments []manualPayment, kind *c
 		m.addHistory(order, historyRecord{Kind: holdfast.HistoryPaymentRecorded, AmountMinor: p.AmountMinor})
 	}
 	if kind != nil {
-		m.record(order, kind.of(0, 0))
+		m.record(order, kind.of(noTickets, 0))
 	}
 	for i := range payments {
 		m.refundSurplus(order, uint16(earlier+i+1), &payments[i])

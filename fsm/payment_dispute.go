@@ -117,7 +117,7 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 func (m *Machine) bookDispute(payment paymentSlot, at int, old disputeRecord) change {
 	p := m.editPayment(payment)
 	d := &p.Disputes[at]
-	c := changeDisputed[d.State].of(0, d.AmountMinor)
+	c := changeDisputed[d.State].of(noTickets, d.AmountMinor)
 	switch {
 	case d.State == holdfast.DisputeLost:
 		p.ChargedBack += d.AmountMinor
@@ -129,7 +129,7 @@ func (m *Machine) bookDispute(payment paymentSlot, at int, old disputeRecord) ch
 		}
 	case old.State == holdfast.DisputeLost:
 		m.reverseChargeback(payment, old)
-		c = changeChargebackReversed.of(0, old.AmountMinor)
+		c = changeChargebackReversed.of(noTickets, old.AmountMinor)
 	default:
 		m.bookNote(p.Order, c.ledger, d.AmountMinor)
 	}
@@ -216,7 +216,7 @@ func (m *Machine) announceDispute(before *paymentRecord, payment paymentSlot, c 
 	m.shareDispute(p.Order, c)
 	if hasEnded && p.suspendsTickets() { // so that the history and the last webhook say that they stay suspended
 		still := changeDisputed[holdfast.DisputeOpened].withoutEmail()
-		m.shareDispute(p.Order, still.of(0, 0))
+		m.shareDispute(p.Order, still.of(noTickets, 0))
 	}
 }
 
@@ -230,7 +230,7 @@ func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
 // are about those that have tickets, or about the disputed order if none has. A win is emailed only about valid tickets.
 func (m *Machine) shareDispute(payer orderSlot, c change) {
 	s := &m.state
-	hasTickets := func(order orderSlot) bool { return s.openTickets(s.orders.At(order)) != 0 }
+	hasTickets := func(order orderSlot) bool { return !s.openTickets(s.orders.At(order)).isEmpty() }
 	orders := []orderSlot{payer}
 	for _, credit := range s.creditsFrom(payer) {
 		orders = append(orders, credit.Order)

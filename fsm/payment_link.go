@@ -149,7 +149,7 @@ func (m *Machine) hasRecipient(link *expectedPayment) bool {
 // emailCancelledLink tells the customer. For a change, it joins any other email of the same action to that buyer.
 func (m *Machine) emailCancelledLink(e *event, link *expectedPayment) {
 	if r, ok := m.pendingChangeOf(link.Hold); ok {
-		m.emailBuyer(r.order, unlisted(holdfast.NotificationPaymentLinkCancelled, itemized).of(0, link.Quote.TotalMinor))
+		m.emailBuyer(r.order, unlisted(holdfast.NotificationPaymentLinkCancelled, itemized).of(noTickets, link.Quote.TotalMinor))
 	} else if m.hasRecipient(link) {
 		m.setPerson(link.Hold, link.Recipient) // no checkout of this hold can become an order any more
 		m.emailAboutExpected(e, link, holdfast.NotificationPaymentLinkCancelled)
@@ -180,12 +180,12 @@ func (m *Machine) hasPayableLink(order orderSlot) bool {
 // end: it exchanges one of them, or it has only add-ons and no ticket is left on its date.
 func (m *Machine) cancelLinkThatNeeds(order orderSlot, ending ticketSet) {
 	link, e := m.state.linkOfPurchase(order)
-	if link == nil || ending == 0 {
+	if link == nil || ending.isEmpty() {
 		return
 	}
 	r, _ := m.pendingChangeOf(link.Hold)
-	exchangesOne := r.order == order && r.tickets&ending != 0
-	hasOnlyAddOns := r.tickets&^m.state.addOnsOf(r.order) == 0
+	exchangesOne := r.order == order && r.tickets.overlaps(ending)
+	hasOnlyAddOns := r.tickets.without(m.state.addOnsOf(r.order)).isEmpty()
 	if exchangesOne || hasOnlyAddOns && e.units.TicketsAmong(seatsOfTickets(m.ticketsKeptOn(e, order, ending))) == 0 {
 		m.releasePendingChange(order)
 	}
@@ -196,7 +196,7 @@ func (m *Machine) cancelLinkThatNeeds(order orderSlot, ending ticketSet) {
 func (m *Machine) cancelLinksOfTicketHolders(dates []*event) {
 	s := &m.state
 	isCancelled := func(order orderSlot) bool {
-		return slices.Contains(dates, s.dateOf(order)) && s.openTickets(s.orders.At(order)) != 0
+		return slices.Contains(dates, s.dateOf(order)) && !s.openTickets(s.orders.At(order)).isEmpty()
 	}
 	for _, e := range dates {
 		for _, link := range e.Expected {

@@ -25,7 +25,7 @@ func (m *Machine) announceBankDetails(e *event, next *eventspec.Spec) {
 		return
 	}
 	for _, order := range slices.Sorted(maps.Keys(e.problems.invoices)) {
-		m.emailBuyer(order, unlisted(holdfast.NotificationBankDetailsChanged, 0).of(0, 0))
+		m.emailBuyer(order, unlisted(holdfast.NotificationBankDetailsChanged, 0).of(noTickets, 0))
 	}
 }
 
@@ -87,9 +87,9 @@ func (m *Machine) recordPayment(c *command.RecordPayment) holdfast.Outcome {
 	m.addManualPayment(order, p)
 	switch {
 	case settles:
-		m.record(order, changeInvoicePaid.of(0, p.AmountMinor))
+		m.record(order, changeInvoicePaid.of(noTickets, p.AmountMinor))
 	case paid > 0:
-		m.record(order, changeInvoicePartPaid.of(0, paid))
+		m.record(order, changeInvoicePartPaid.of(noTickets, paid))
 	default:
 		m.addHistory(order, historyRecord{Kind: holdfast.HistoryPaymentRecorded, AmountMinor: p.AmountMinor})
 	}
@@ -121,8 +121,8 @@ func (m *Machine) refundSurplus(order orderSlot, number uint16, p *manualPayment
 	}
 	refunds := []refundRecord{{Payer: order, Payment: number, GrantedMs: m.state.wallMs, AmountMinor: p.SurplusMinor,
 		Method: p.Method, Stage: refundDue, IsSurplus: true}}
-	m.grantRefunds(order, refunds, 0)
-	m.record(order, refundGranted(0, p.SurplusMinor, refunds))
+	m.grantRefunds(order, refunds, noTickets)
+	m.record(order, refundGranted(noTickets, p.SurplusMinor, refunds))
 	m.emailRefunds(refunds)
 }
 
@@ -188,9 +188,9 @@ func (m *Machine) correctPayment(c *command.CorrectPayment) holdfast.Outcome {
 		right.Corrects = c.Payment
 		m.addManualPayment(order, right)
 	}
-	m.record(order, changePaymentCorrected.of(0, wrong.AmountMinor))
+	m.record(order, changePaymentCorrected.of(noTickets, wrong.AmountMinor))
 	if c.Method == 0 && wrong.AmountMinor > wrong.SurplusMinor {
-		m.emailBuyer(order, unlisted(holdfast.NotificationPaymentReversed, itemized).of(0, wrong.AmountMinor))
+		m.emailBuyer(order, unlisted(holdfast.NotificationPaymentReversed, itemized).of(noTickets, wrong.AmountMinor))
 	}
 	return holdfast.OK
 }
@@ -199,7 +199,7 @@ func (m *Machine) correctPayment(c *command.CorrectPayment) holdfast.Outcome {
 // can have left. original is its number before any correction.
 func (s *state) canTakeBack(o *orderRecord, details *orderDetails, p *manualPayment, original uint16) bool {
 	paysInvoice := details.Invoiced && p.AmountMinor > p.SurplusMinor
-	if !paysInvoice && p.SurplusMinor == 0 || paysInvoice && details.Exchanged != 0 {
+	if !paysInvoice && p.SurplusMinor == 0 || paysInvoice && !details.Exchanged.isEmpty() {
 		return false
 	}
 	return !slices.ContainsFunc(s.refundsOf(o), func(r refundRecord) bool {
@@ -218,7 +218,7 @@ func (m *Machine) cancelInvoice(c *command.CancelInvoice) holdfast.Outcome {
 	}
 	o := *m.state.orders.At(order)
 	value := m.state.valueOf(&o)
-	if used, _ := m.state.usedTickets(&o); used&value.open != 0 && !c.EvenIfUsed {
+	if used, _ := m.state.usedTickets(&o); used.overlaps(value.open) && !c.EvenIfUsed {
 		return holdfast.TicketUsed
 	}
 	refunds := m.state.planPayouts(m.state.fundsOf(&o), payoutChoice{}, nil)
@@ -227,7 +227,7 @@ func (m *Machine) cancelInvoice(c *command.CancelInvoice) holdfast.Outcome {
 	entry.setTenders(refunds, holdfast.TenderInvoice)
 	m.book(order, entry)
 	m.setValue(order, &orderValue{})
-	m.grantRefunds(order, refunds, 0)
+	m.grantRefunds(order, refunds, noTickets)
 	m.cancelOrder(o.Hold)
 	m.record(order, changeInvoiceCancelled.of(value.open, due))
 	return holdfast.OK

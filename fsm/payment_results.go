@@ -180,7 +180,7 @@ func (m *Machine) completeEffect(slot effectSlot) {
 		p.Captured = effect.Amount
 		m.setPaymentState(effect.Payment, holdfast.PaymentCaptured)
 		m.markPaid(p.Order)
-		m.record(p.Order, changeCaptured.of(0, effect.Amount))
+		m.record(p.Order, changeCaptured.of(noTickets, effect.Amount))
 		m.enqueueRefund(effect.Payment)
 	case holdfast.EffectVoid:
 		wasAbandoned := p.State == holdfast.PaymentVoidPending

@@ -143,7 +143,7 @@ func (m *Machine) sellPaid(e *event, slot holdSlot, payment paymentSlot, ref str
 	p := m.state.payments.At(payment)
 	order := m.makePaidOrder(e, slot, p, ref)
 	m.attachPaymentToOrder(order, payment)
-	m.record(order, changeSold.of(0, 0))
+	m.record(order, changeSold.of(noTickets, 0))
 }
 
 // replacePayment attaches another payment to an order whose capture failed.
@@ -194,7 +194,7 @@ func (m *Machine) attachPaymentToOrder(order orderSlot, payment paymentSlot) {
 func (m *Machine) markPaid(order orderSlot) {
 	o := m.state.orders.Edit(order)
 	o.State = holdfast.OrderPaid
-	if o.Details != 0 && m.state.openTickets(o) == 0 {
+	if o.Details != 0 && m.state.openTickets(o).isEmpty() {
 		o.State = holdfast.OrderRefunded
 	}
 	m.noteResalesOf(order)
@@ -237,7 +237,7 @@ func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlo
 		m.updateAttention(order)
 		kind = changeInvoiced
 	}
-	m.record(order, kind.of(0, 0))
+	m.record(order, kind.of(noTickets, 0))
 }
 
 func detailsFromPayment(p *paymentRecord) orderDetails {

@@ -175,5 +175,5 @@ func (m *Machine) sellCaptured(e *event, slot holdSlot, payment paymentSlot) {
 	m.state.orders.Edit(order).Payment = payment
 	m.requireBalance(payment)
 	m.markPaid(order)
-	m.record(order, changeSold.of(0, 0))
+	m.record(order, changeSold.of(noTickets, 0))
 }

@@ -418,7 +418,7 @@ func (s *state) addProgress(p *holdfast.RefundProgress, o *orderRecord) {
 		minor[r.State] += r.AmountMinor
 	}
 	p.RefundedMinor += minor[holdfast.RefundIsPaid]
-	hasTickets := s.openTickets(o) != 0
+	hasTickets := !s.openTickets(o).isEmpty()
 	switch {
 	case minor[holdfast.RefundIsOnHold] > 0:
 		p.Disputed++

@@ -126,7 +126,7 @@ func (s *state) ticketsInPurchase(p *purchaseRecord, except orderSlot) (tickets 
 
 // exchangedLines returns what leaves an order if some of its open tickets are exchanged: see passesOrderFee.
 func (s *state) exchangedLines(order orderSlot, tickets ticketSet) refundLines {
-	return refundLines{order: order, tickets: tickets, orderFee: tickets != 0 && tickets == s.openTickets(s.orders.At(order))}
+	return refundLines{order: order, tickets: tickets, orderFee: !tickets.isEmpty() && tickets == s.openTickets(s.orders.At(order))}
 }
 
 // passesOrderFee reports whether an exchange takes the fee per order along to its new order. leaving is what the old

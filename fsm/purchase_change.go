@@ -127,7 +127,7 @@ func (m *Machine) joinPurchase(order orderSlot, plan *changePlan) {
 func (s *state) isChangeInPlace(hold holdSlot) bool {
 	for _, c := range s.pending.All() {
 		if c.Hold == hold {
-			return c.InPlace.Tickets != 0
+			return !c.InPlace.Tickets.isEmpty()
 		}
 	}
 	return false

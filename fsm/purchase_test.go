@@ -105,7 +105,7 @@ func TestADamagedPurchaseIsNoticed(t *testing.T) {
 		"a missing order":     func(s *state, p *purchaseRecord) { s.changes.Edit(p.Changes, anyRecord).Order = missing },
 		"an order twice":      func(s *state, p *purchaseRecord) { s.changes.Edit(p.Changes, anyRecord).Order = p.First },
 		"its own origin":      func(s *state, p *purchaseRecord) { s.changes.Edit(p.Changes, anyRecord).Origin = 2 },
-		"a missing ticket":    func(s *state, p *purchaseRecord) { s.changes.Edit(p.Changes, anyRecord).Tickets = 4 },
+		"a missing ticket":    func(s *state, p *purchaseRecord) { s.changes.Edit(p.Changes, anyRecord).Tickets = ticketSet{4} },
 		"a missing hold":      func(s *state, p *purchaseRecord) { s.pending.Edit(p.Pending).Hold = missing },
 		"a sold hold":         func(s *state, p *purchaseRecord) { s.pending.Edit(p.Pending).Hold = s.orders.At(1).Hold },
 		"a foreign change":    func(s *state, p *purchaseRecord) { s.pending.Edit(p.Pending).Origin = foreign },
@@ -123,7 +123,7 @@ func TestADamagedPurchaseIsNoticed(t *testing.T) {
 	}
 	for name, change := range map[string]damage{
 		"the fee in another order": func(s *state, p *purchaseRecord) { p.FeeOrder = 2 },
-		"another exchanged ticket": func(s *state, p *purchaseRecord) { s.changes.Edit(p.Changes, anyRecord).Tickets = 2 },
+		"another exchanged ticket": func(s *state, p *purchaseRecord) { s.changes.Edit(p.Changes, anyRecord).Tickets = ticketSet{2} },
 		"too much credit":          func(s *state, p *purchaseRecord) { s.credits.Edit(p.Credits, anyRecord).CreditMinor++ },
 		"a lost fund":              func(s *state, p *purchaseRecord) { s.credits.Edit(p.Credits, anyRecord).HeldMinor-- },
 	} {

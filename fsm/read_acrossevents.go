@@ -119,7 +119,7 @@ func (s *state) indexSale(x *orderindex.Index, o *orderRecord) {
 }
 
 func (s *state) indexEntry(x *orderindex.Index, e *event, o *orderRecord, q *eventspec.Quote, entry *entryRecord) {
-	if entry.Receipt != 0 || entry.Tickets != 0 || o.Kind.ByStaff() {
+	if entry.Receipt != 0 || !entry.Tickets.isEmpty() || o.Kind.ByStaff() {
 		s.addToSums(x, e, o, q, entry, orderindex.Sum{})
 	}
 }

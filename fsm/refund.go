@@ -46,11 +46,11 @@ func (s *state) planRefund(ending refundLines, amount int64, keepFees bool) refu
 	before := s.valueOf(o)
 	plan := refundPlan{order: order, tickets: ending.tickets, after: before}
 	after := &plan.after
-	after.open &^= ending.tickets
+	after.open = after.open.without(ending.tickets)
 	after.orderFee = before.orderFee && !ending.orderFee
 	lines, fees, _ := s.worthOfLines(o, &before, ending.tickets, ending.orderFee)
 	s.sumOpenLines(o, after)
-	if ending.tickets == 0 && !ending.orderFee && amount <= 0 {
+	if ending.tickets.isEmpty() && !ending.orderFee && amount <= 0 {
 		return plan
 	}
 	after.remaining += ending.unassignedMinor
@@ -96,7 +96,7 @@ func (s *state) planFeeRefund(order orderSlot) refundPlan {
 	plan := refundPlan{order: order, after: before}
 	plan.owed = plan.after.takeRemaining(before.refundableFees())
 	plan.after.feesRefunded = true
-	plan.after.orderFee = before.open != 0
+	plan.after.orderFee = !before.open.isEmpty()
 	s.sumOpenLines(o, &plan.after)
 	plan.entry = s.newEntry(order, holdfast.LedgerRefund, plan.owed, &before, &plan.after)
 	return plan
@@ -113,16 +113,16 @@ func (m *Machine) applyRefund(plan *refundPlan, returnSeats bool) {
 		m.book(plan.order, plan.entry)
 	}
 	if m.state.eventOf(m.state.orders.At(plan.order)).spec.Status == eventspec.StatusCancelled {
-		m.editDetails(plan.order).RefundedWithEvent |= plan.tickets
+		m.editDetails(plan.order).RefundedWithEvent.add(plan.tickets)
 	} else {
 		m.emailHolders(plan.order, holdfast.NotificationRefunded, plan.tickets)
 	}
-	m.editDetails(plan.order).Refunded |= plan.tickets
+	m.editDetails(plan.order).Refunded.add(plan.tickets)
 	for i := range plan.refunds {
 		plan.refunds[i].Entry = m.state.detailsOf(m.state.orders.At(plan.order)).EntryCount
 	}
 	m.grantRefunds(plan.order, plan.refunds, plan.tickets)
-	if plan.entry.Kind != 0 || plan.tickets != 0 {
+	if plan.entry.Kind != 0 || !plan.tickets.isEmpty() {
 		m.record(plan.order, refundGranted(plan.tickets, plan.owed, plan.refunds))
 	}
 	if returnSeats {
@@ -145,7 +145,7 @@ func refundGranted(tickets ticketSet, minor int64, refunds []refundRecord) chang
 // open invoice, or money that staff have yet to pay out. For other refunds see sendRefunds.
 func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
 	movesMoney := slices.ContainsFunc(plan.refunds, func(r refundRecord) bool { return !r.waitsForStaff() })
-	onlyAssigns := plan.tickets == 0 && plan.counted > 0 // the buyer has heard of that money
+	onlyAssigns := plan.tickets.isEmpty() && plan.counted > 0 // the buyer has heard of that money
 	if plan.entry.Kind != 0 && !movesMoney && !onlyAssigns {
 		m.record(plan.order, changeRefundUnneeded.of(plan.tickets, 0))
 	}
@@ -265,7 +265,7 @@ func (m *Machine) lowerValue(order orderSlot, kind holdfast.LedgerEntryKind, min
 	after.takeKept(minor - fromRemaining)
 	m.setValue(order, &after)
 	part := deducted{order: order, minor: minor, remainingMinor: fromRemaining}
-	if endsTickets && fromRemaining > 0 && after.remaining == 0 && after.open != 0 {
+	if endsTickets && fromRemaining > 0 && after.remaining == 0 && !after.open.isEmpty() {
 		part.unbooked = &unbookedDeduction{before, bookedMinor}
 	} else {
 		m.book(order, m.state.newEntry(order, kind, bookedMinor, &before, &after))

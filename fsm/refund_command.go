@@ -20,7 +20,7 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 		return outcome
 	}
 	for _, plan := range plans {
-		if used, _ := s.usedTickets(s.orders.At(plan.order)); used&plan.tickets != 0 && !c.EvenIfUsed {
+		if used, _ := s.usedTickets(s.orders.At(plan.order)); used.overlaps(plan.tickets) && !c.EvenIfUsed {
 			return holdfast.TicketUsed
 		}
 	}
@@ -38,9 +38,9 @@ func (m *Machine) applyStaffRefund(plans refundPlans, returnSeats bool) {
 		if !returnSeats {
 			toBlock = plan.tickets
 		}
-		toBlock &= plan.tickets &^ s.detailsOf(&o).Returned
+		toBlock = toBlock.among(plan.tickets.without(s.detailsOf(&o).Returned))
 
-		m.applyRefund(&plan, plan.tickets != 0)
+		m.applyRefund(&plan, !plan.tickets.isEmpty())
 		m.notifyOfRefundWithoutMoney(&plan)
 		for _, t := range s.ticketsIn(plan.order, toBlock) {
 			m.transitionUnit(s.eventOf(&o), t.Seat, holdfast.Available, holdfast.Blocked, 0)
@@ -75,7 +75,7 @@ func (m *Machine) checkRefund(c *command.Refund) (plans refundPlans, _ holdfast.
 		if outcome := s.checkMayRefund(o, c); outcome != holdfast.OK {
 			return nil, outcome
 		}
-		isGoodwill := amount != 0 && plan.tickets == 0 && !plan.entry.OrderFee
+		isGoodwill := amount != 0 && plan.tickets.isEmpty() && !plan.entry.OrderFee
 		if isGoodwill && s.isLedgerFull(o) {
 			return nil, holdfast.LedgerFull
 		}
@@ -143,7 +143,7 @@ func (s *state) planRequestedRefund(named orderSlot, c *command.Refund) (refundP
 // onlyAwaitsPayout reports whether an order has no ticket left, and a refund that staff can pay out.
 func (s *state) onlyAwaitsPayout(order orderSlot) bool {
 	o := s.orders.At(order)
-	return s.openTickets(o) == 0 && slices.ContainsFunc(s.refundViews(o), func(r holdfast.Refund) bool { return r.State.CanBePaidOut() })
+	return s.openTickets(o).isEmpty() && slices.ContainsFunc(s.refundViews(o), func(r holdfast.Refund) bool { return r.State.CanBePaidOut() })
 }
 
 // selectForRefund returns the tickets that a command names or, if it names none, those of the orders in scope. The first of
@@ -167,7 +167,7 @@ func (s *state) selectForRefund(scope []orderSlot, c *command.Refund) (_ tickets
 		if at < 0 || id.Order == c.Order || !slices.Contains(s.openTickets(s.orders.At(orders[at])).numbers(), id.Number) {
 			return nil, false
 		}
-		selected[orders[at]] |= 1 << (id.Number - 1)
+		selected[orders[at]] = selected[orders[at]].with(ticketAt(id.Number - 1))
 	}
 	return selected, true
 }
@@ -202,9 +202,9 @@ func (m *Machine) PreviewRefund(c *command.Refund) holdfast.RefundPreview {
 			Order:       s.idOf(o),
 			Entry:       s.entryView(o, &plan.after.quote, &plan.entry),
 			Tickets:     plan.tickets.numbers(),
-			Used:        (plan.tickets & used).numbers(),
-			Inside:      (plan.tickets & inside).numbers(),
-			Transferred: (plan.tickets & s.transferred(new(s.detailsOf(o)))).numbers(),
+			Used:        plan.tickets.among(used).numbers(),
+			Inside:      plan.tickets.among(inside).numbers(),
+			Transferred: plan.tickets.among(s.transferred(new(s.detailsOf(o)))).numbers(),
 		})
 		preview.KeptMinor += plan.kept
 		for _, number := range plan.tickets.numbers() {

@@ -36,7 +36,7 @@ func (s *state) linesToRefund(of *orderRecord, selected ticketsByOrder) (lines [
 	isLast := s.endsPurchase(of, selected)
 	for _, order := range s.ordersOfPurchase(of) {
 		o := s.orders.At(order)
-		if tickets := selected[order]; tickets != 0 {
+		if tickets := selected[order]; !tickets.isEmpty() {
 			feeEnds := tickets == s.openTickets(o) && (isLast || !s.hasEarnedOrderFee(o))
 			lines = append(lines, refundLines{order: order, tickets: tickets, orderFee: feeEnds})
 		}
@@ -147,7 +147,7 @@ func (f *refundForecast) add(s *state, o *orderRecord, tickets ticketSet) {
 	}
 	first := s.purchaseOf(o).First
 	if _, isListed := f.tickets[first]; !isListed {
-		f.tickets[first] = 0
+		f.tickets[first] = noTickets
 		f.purchases = append(f.purchases, first)
 	}
 	f.tickets[s.slotOf(o)] = tickets

@@ -254,7 +254,7 @@ func (m *Machine) addRefundEffect(payment paymentSlot, all []refundRecord) effec
 		State: holdfast.EffectPending, Amount: sumOfRefunds(all)}
 	for _, r := range all {
 		if r.Order == r.Payer {
-			x.Tickets |= r.Tickets
+			x.Tickets.add(r.Tickets)
 		}
 	}
 	effect := m.addEffect(x)

@@ -13,7 +13,7 @@ func (r *refundRecord) fields(c *wire.Codec) {
 	wire.Int(c, 3, &r.GrantedMs)
 	wire.Int(c, 4, &r.PaidMs)
 	wire.Int(c, 5, &r.AmountMinor)
-	wire.Uint(c, 6, &r.Tickets)
+	r.Tickets.field(c, 6)
 	wire.Uint(c, 7, &r.Effect)
 	wire.Uint(c, 8, &r.Number)
 	wire.Uint(c, 9, &r.Entry)

@@ -69,11 +69,11 @@ func (s *state) purchaseFields(p *purchaseRecord, c *wire.Codec) {
 
 func (x *pendingChange) fields(c *wire.Codec) {
 	wire.Int(c, 1, &x.AtMs)
-	wire.Uint(c, 2, &x.Tickets)
+	x.Tickets.field(c, 2)
 	wire.Uint(c, 3, &x.Hold)
 	wire.Uint(c, 4, &x.Origin)
 	c.Bool(5, &x.ByStaff)
-	wire.Uint(c, 6, &x.InPlace.Tickets)
+	x.InPlace.Tickets.field(c, 6)
 	c.Group(7, func() {
 		for _, number := range x.InPlace.Tickets.numbers() {
 			wire.Uint(c, wire.Number(number), &x.InPlace.Types[number-1])
@@ -82,7 +82,7 @@ func (x *pendingChange) fields(c *wire.Codec) {
 }
 
 func (x *changeRecord) fields(c *wire.Codec) {
-	wire.Uint(c, 1, &x.Tickets)
+	x.Tickets.field(c, 1)
 	wire.Uint(c, 2, &x.Order)
 	wire.Uint(c, 3, &x.Origin)
 	wire.Int(c, 4, &x.StaffDiscountMinor)
@@ -121,12 +121,12 @@ func (s *state) validatePurchases() error {
 
 // isInPurchase reports whether an order exists, belongs to a purchase, and has the given tickets.
 func (s *state) isInPurchase(slot purchaseSlot, order orderSlot, tickets ticketSet) bool {
-	return s.orders.Has(order) && s.orders.At(order).Purchase == slot && tickets&^s.allTickets(s.orders.At(order)) == 0
+	return s.orders.Has(order) && s.orders.At(order).Purchase == slot && tickets.without(s.allTickets(s.orders.At(order))).isEmpty()
 }
 
 func (s *state) validateChanges(slot purchaseSlot) error {
 	p := s.purchases.At(slot)
-	if !s.isInPurchase(slot, p.First, 0) || !s.isInPurchase(slot, p.FeeOrder, 0) {
+	if !s.isInPurchase(slot, p.First, noTickets) || !s.isInPurchase(slot, p.FeeOrder, noTickets) {
 		return fmt.Errorf("a purchase has an invalid first order (slot %d) or order with the fee (slot %d)", p.First, p.FeeOrder)
 	}
 	first := s.orders.At(p.First)
@@ -135,7 +135,7 @@ func (s *state) validateChanges(slot purchaseSlot) error {
 	}
 	previous := p.First
 	for _, c := range s.changes.Values(p.Changes) {
-		hasOrders := s.isInPurchase(slot, c.Order, 0) && s.isInPurchase(slot, c.Origin, c.Tickets)
+		hasOrders := s.isInPurchase(slot, c.Order, noTickets) && s.isInPurchase(slot, c.Origin, c.Tickets)
 		isInSequence := c.Origin <= previous && previous < c.Order
 		if !hasOrders || !isInSequence || !isInShow(s.orders.At(c.Order).Hold) {
 			return fmt.Errorf("invalid change of %s: %+v", s.idOf(first), c)
@@ -158,12 +158,12 @@ func (s *state) validateChanges(slot purchaseSlot) error {
 func (s *state) hasSeatForEachTicket(c *pendingChange) bool {
 	h := s.holds.At(c.Hold)
 	e := s.events[h.Event]
-	ending := c.Tickets &^ s.addOnsOf(c.Origin)
+	ending := c.Tickets.without(s.addOnsOf(c.Origin))
 	inPlace := c.InPlace.Tickets
-	if inPlace&^ending != 0 || inPlace != 0 && s.dateOf(c.Origin) != e {
+	if !inPlace.without(ending).isEmpty() || !inPlace.isEmpty() && s.dateOf(c.Origin) != e {
 		return false
 	}
-	return int(slices.Max(c.InPlace.Types[:])) < e.spec.PriceTypes() && int(e.ticketCount(h)) == len((ending&^inPlace).numbers())
+	return int(slices.Max(c.InPlace.Types[:])) < e.spec.PriceTypes() && int(e.ticketCount(h)) == len(ending.without(inPlace).numbers())
 }
 
 // validateMoney checks the cards, credits, payments and refunds of a purchase whose changes are valid.
@@ -178,17 +178,17 @@ func (s *state) validateMoney(slot purchaseSlot) error {
 		}
 	}
 	for c := range s.credits.Backward(p.Credits) {
-		if !s.isInPurchase(slot, c.Order, 0) || !s.isInPurchase(slot, c.Payer, 0) || c.Payer >= c.Order {
+		if !s.isInPurchase(slot, c.Order, noTickets) || !s.isInPurchase(slot, c.Payer, noTickets) || c.Payer >= c.Order {
 			return fmt.Errorf("invalid credit of %s: %+v", id, *c)
 		}
 	}
 	for paid := range s.manualPayments.Backward(p.Payments) {
-		if !s.isInPurchase(slot, paid.Order, 0) || !s.correctsOnlyEarlierPayments(s.orders.At(paid.Order)) {
+		if !s.isInPurchase(slot, paid.Order, noTickets) || !s.correctsOnlyEarlierPayments(s.orders.At(paid.Order)) {
 			return fmt.Errorf("invalid payments of %s, for the order in slot %d", id, paid.Order)
 		}
 	}
 	for r := range s.refunds.Backward(p.Refunds) {
-		hasOrders := s.isInPurchase(slot, r.Order, r.Tickets) && s.isInPurchase(slot, r.Payer, 0)
+		hasOrders := s.isInPurchase(slot, r.Order, r.Tickets) && s.isInPurchase(slot, r.Payer, noTickets)
 		needsPayment := r.Stage == refundDue && r.Method == holdfast.Online
 		if !hasOrders || needsPayment && s.paymentOf(r.Payer) == 0 || !s.hasValidEffect(r) || !s.namesValidPayment(r) {
 			return fmt.Errorf("invalid refund of %s: %+v", id, *r)

@@ -121,7 +121,7 @@ func (s *state) effectFields(x *effectRecord, c *wire.Codec) {
 	wire.Uint(c, 2, &x.NotBefore)
 	wire.Int(c, 3, &x.DeadlineMs)
 	wire.Int(c, 4, &x.Amount)
-	wire.Uint(c, 5, &x.Tickets)
+	x.Tickets.field(c, 5)
 	wire.Uint(c, 6, &x.Payment)
 	wire.Uint(c, 7, &x.Order)
 	wire.Uint(c, 8, &x.Tries)

@@ -31,24 +31,6 @@ type ticketRecord struct {
 	Continues, Original holdfast.TicketNumber // see holdfast.Ticket
 }
 
-// ticketSet is a set of tickets of one order. Bit i stands for the ticket with the number i+1.
-type ticketSet uint64
-
-// Compile-time check: a ticketSet has a bit for each ticket.
-const _ = uint(64 - holdfast.UnitsPerHoldMax)
-
-func (set ticketSet) has(index int) bool { return set>>index&1 != 0 }
-
-// numbers returns the numbers of the tickets in rising order.
-func (set ticketSet) numbers() (all []holdfast.TicketNumber) {
-	for index := 0; set>>index != 0; index++ {
-		if set.has(index) {
-			all = append(all, holdfast.TicketNumber(index+1))
-		}
-	}
-	return all
-}
-
 // ticketsOf returns the tickets of an order with their indexes, which start at 0.
 func (s *state) ticketsOf(o *orderRecord) iter.Seq2[int, *ticketRecord] {
 	return func(yield func(int, *ticketRecord) bool) {
@@ -85,7 +67,7 @@ func (s *state) ticketsIn(order orderSlot, set ticketSet) (tickets []ticketRecor
 func (s *state) addOnsOf(order orderSlot) (addOns ticketSet) {
 	for index, t := range s.ticketsOf(s.orders.At(order)) {
 		if t.AddOn {
-			addOns |= 1 << index
+			addOns.add(ticketAt(index))
 		}
 	}
 	return addOns
@@ -101,7 +83,7 @@ func seatsOfTickets(tickets []ticketRecord) (seats []holdfast.SeatIndex) {
 // allTickets returns the set of all tickets of an order.
 func (s *state) allTickets(o *orderRecord) (all ticketSet) {
 	for index := range s.ticketsOf(o) {
-		all |= 1 << index
+		all.add(ticketAt(index))
 	}
 	return all
 }
@@ -111,11 +93,13 @@ func (s *state) openTickets(o *orderRecord) ticketSet {
 	if o.Details == 0 {
 		return s.allTickets(o)
 	}
-	return s.allTickets(o) &^ s.orderDetails.At(o.Details).endedTickets()
+	return s.allTickets(o).without(s.orderDetails.At(o.Details).endedTickets())
 }
 
 // endedTickets returns the tickets that are not open.
-func (d *orderDetails) endedTickets() ticketSet { return d.Refunded | (d.Returned &^ d.ForResale) }
+func (d *orderDetails) endedTickets() ticketSet {
+	return d.Refunded.with(d.Returned.without(d.ForResale))
+}
 
 // billLines returns what each unit of a hold costs if the hold is sold for q. Quotes and sales both use it. The result
 // reuses buffer.
@@ -211,7 +195,7 @@ func (s *state) selectTickets(o *orderRecord, seats []holdfast.SeatIndex) (set t
 	found := 0
 	for index, t := range s.ticketsOf(o) {
 		if own.has(index) && (len(seats) == 0 || slices.Contains(seats, t.Seat)) {
-			set |= 1 << index
+			set.add(ticketAt(index))
 			found++
 		}
 	}
@@ -225,7 +209,7 @@ func (m *Machine) reseatTickets(order orderSlot, tickets ticketSet, from, to []h
 		t := m.state.tickets.Edit(slot)
 		if i := slices.Index(from, t.Seat); tickets.has(index) && to[i] != t.Seat {
 			c.seats = append(c.seats, seatChange{index, t.Seat, to[i]})
-			c.tickets |= 1 << index
+			c.tickets.add(ticketAt(index))
 			t.Seat = to[i]
 			t.IsGift = true
 			t.Version++
@@ -240,7 +224,7 @@ func (s *state) ticketStatus(o *orderRecord, details *orderDetails, index int) h
 	switch {
 	case details.Exchanged.has(index):
 		return holdfast.TicketExchanged
-	case (details.Refunded &^ details.RefundedWithEvent).has(index):
+	case details.Refunded.without(details.RefundedWithEvent).has(index):
 		return holdfast.TicketRefunded
 	case s.events[s.holds.At(o.Hold).Event].spec.Status == eventspec.StatusCancelled:
 		return holdfast.TicketEventCancelled

@@ -20,7 +20,7 @@ func (s *state) mayResell(o *orderRecord, details *orderDetails, index int, t *t
 func (s *state) returnableTickets(order orderSlot) ticketSet {
 	o := s.orders.At(order)
 	if s.wallMs >= s.returnUntilMs(s.eventOf(o), order) {
-		return 0
+		return noTickets
 	}
 	used, _ := s.usedTickets(o)
 	return s.returnableInTime(o, used)
@@ -29,9 +29,9 @@ func (s *state) returnableTickets(order orderSlot) ticketSet {
 // returnableInTime is returnableTickets before the deadline, if these tickets count as used.
 func (s *state) returnableInTime(o *orderRecord, used ticketSet) ticketSet {
 	if !s.refundsOnline(o) {
-		return 0
+		return noTickets
 	}
-	return s.openTickets(o) &^ s.transferred(new(s.detailsOf(o))) &^ used
+	return s.openTickets(o).without(s.transferred(new(s.detailsOf(o)))).without(used)
 }
 
 // isCalledOff reports whether the event is over or cancelled, so that no ticket gets another seat.
@@ -53,7 +53,7 @@ func (s *state) addActionsToView(order orderSlot, details *orderDetails, v *hold
 			}
 		}
 		isUsable := ticket.Valid() && !e.wasUsed(t)
-		isExchangeable := isUsable && s.checkExchange(o, 1<<index) == holdfast.OK
+		isExchangeable := isUsable && s.checkExchange(o, ticketAt(index)) == holdfast.OK
 		hasValidTicket = hasValidTicket || ticket.Valid() && !t.AddOn
 		allow(holdfast.MayTransfer, isUsable && e.spec.TransferRules().IsOpen(e.spec, s.wallMs))
 		allow(holdfast.MayResell, isUsable && s.mayResell(o, details, index, t))
@@ -62,12 +62,12 @@ func (s *state) addActionsToView(order orderSlot, details *orderDetails, v *hold
 		allow(holdfast.MayExchange, isExchangeable && e.spec.Exchanges.IsOpen(e.spec, s.wallMs) &&
 			s.hasChangeHoldsLeft(o))
 		allow(holdfast.StaffMayExchange, isExchangeable)
-		allow(holdfast.StaffMayReseat, (open&^details.ForResale).has(index) && !t.AddOn && !e.isCalledOff())
+		allow(holdfast.StaffMayReseat, open.without(details.ForResale).has(index) && !t.AddOn && !e.isCalledOff())
 		allow(holdfast.StaffMayRefund, open.has(index) && !refundsWait)
 	}
 	v.MayBuyAddOns = hasValidTicket && slices.ContainsFunc(e.spec.Tiers, func(t eventspec.Tier) bool { return t.AddOn }) &&
 		s.hasChangeHoldsLeft(o) && s.isOpenTo(e, pathLaterAddOns) &&
-		s.checkExchange(o, 0) == holdfast.OK
+		s.checkExchange(o, noTickets) == holdfast.OK
 	v.TransferUntil = holdfast.WallTime(e.spec.TransferRules().EndMs(e.spec))
 	v.ResaleUntil = holdfast.WallTime(e.spec.ResaleRules().EndMs(e.spec))
 	v.ExchangeUntil = holdfast.WallTime(e.spec.Exchanges.EndMs(e.spec))

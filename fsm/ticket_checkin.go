@@ -91,10 +91,10 @@ func (s *state) usedTickets(o *orderRecord) (used, inside ticketSet) {
 	for index, t := range s.ticketsOf(o) {
 		last, _ := e.scansAround(t, 0)
 		if last != nil {
-			used |= 1 << index
+			used.add(ticketAt(index))
 		}
 		if last != nil && !last.Out && e.isSameVisit(t, last.AtMs, s.wallMs) {
-			inside |= 1 << index
+			inside.add(ticketAt(index))
 		}
 	}
 	return used, inside

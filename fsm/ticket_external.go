@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"math/bits"
 	"slices"
 	"sort"
 	"strings"
@@ -214,7 +213,7 @@ func (s *state) ticketsWithoutExternalCode(o *orderRecord) (set ticketSet) {
 	details := s.detailsOf(o)
 	for index, t := range s.ticketsOf(o) {
 		if r := s.externalOf(o, index); r.codeOf(t.Version) == "" && s.ticketStatus(o, &details, index) == holdfast.TicketValid {
-			set |= 1 << index
+			set.add(ticketAt(index))
 		}
 	}
 	return set
@@ -225,7 +224,7 @@ func (s *state) ticketsWithoutExternalCode(o *orderRecord) (set ticketSet) {
 func (s *state) takePoolCodes(o *orderRecord, isLate bool) (given ticketSet) {
 	e := s.eventOf(o)
 	if len(e.CodePool) == 0 {
-		return 0
+		return noTickets
 	}
 	lacking := s.ticketsWithoutExternalCode(o)
 	for index, t := range s.ticketsOf(o) {
@@ -238,7 +237,7 @@ func (s *state) takePoolCodes(o *orderRecord, isLate bool) (given ticketSet) {
 		if e.CodePool = e.CodePool[1:]; len(e.CodePool) == 0 {
 			e.CodePool = nil
 		}
-		given |= 1 << index
+		given.add(ticketAt(index))
 	}
 	return given
 }
@@ -279,7 +278,7 @@ func (m *Machine) addToCodePool(e *event, c *command.AddToCodePool) holdfast.Out
 			break
 		}
 		o := s.orders.At(order)
-		if given := s.takePoolCodes(o, true); given != 0 {
+		if given := s.takePoolCodes(o, true); !given.isEmpty() {
 			m.orderChanged(order)
 			m.emailTicketsAgain(order, given)
 		}
@@ -291,8 +290,8 @@ func (m *Machine) addToCodePool(e *event, c *command.AddToCodePool) holdfast.Out
 func (m *Machine) emailTicketsAgain(order orderSlot, tickets ticketSet) {
 	o := m.state.orders.At(order)
 	reason := m.state.reasonToEmailAgain(m.state.eventOf(o), o)
-	if tickets&^m.state.transferred(new(m.state.detailsOf(o))) != 0 {
-		m.emailBuyer(order, unlisted(reason, 0).of(0, 0))
+	if !tickets.without(m.state.transferred(new(m.state.detailsOf(o)))).isEmpty() {
+		m.emailBuyer(order, unlisted(reason, 0).of(noTickets, 0))
 	}
 	m.emailHolders(order, reason, tickets)
 }
@@ -362,7 +361,7 @@ func answerCodePool(sv *StateView, c *query.Call, _ query.None) (holdfast.CodePo
 	pool := holdfast.CodePool{Available: len(e.CodePool)}
 	for _, o := range sv.state.ordersOf(e) {
 		c.Pause()
-		pool.Waiting += bits.OnesCount64(uint64(sv.state.ticketsWithoutExternalCode(o)))
+		pool.Waiting += sv.state.ticketsWithoutExternalCode(o).count()
 	}
 	return pool, nil
 }

@@ -32,14 +32,14 @@ func (m *Machine) returnTicket(c *command.ReturnTicket) holdfast.Outcome {
 		return outcome
 	}
 
-	m.cancelTransfers(t.order, 1<<t.index)
-	m.returnSeats(m.state.orders.At(t.order).Hold, 1<<t.index)
-	m.editDetails(t.order).ForResale |= 1 << t.index
+	m.cancelTransfers(t.order, ticketAt(t.index))
+	m.returnSeats(m.state.orders.At(t.order).Hold, ticketAt(t.index))
+	m.editDetails(t.order).ForResale.add(ticketAt(t.index))
 	ticket := m.state.tickets.Edit(t.slot)
 	ticket.Returns++
 	m.resales[resaleSeat{t.e.index, ticket.Seat}] = t.order
 	t.e.units.SetReturned(ticket.Seat, true)
-	m.record(t.order, changeReturned.of(1<<t.index, 0))
+	m.record(t.order, changeReturned.of(ticketAt(t.index), 0))
 	return holdfast.OK
 }
 
@@ -107,13 +107,13 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 	switch {
 	case outcome != holdfast.OK:
 		return outcome
-	case (t.details.Refunded | t.details.Exchanged).has(t.index):
+	case t.details.Refunded.with(t.details.Exchanged).has(t.index):
 		return holdfast.TicketNotValid
 	case !t.details.ForResale.has(t.index): // a repeated request
 		return holdfast.OK
 	}
 	seat := m.state.tickets.At(t.slot).Seat
-	m.describePurchase(e, &p.gateRequest, t.order, 0)
+	m.describePurchase(e, &p.gateRequest, t.order, noTickets)
 	p.units = []holdfast.SeatIndex{seat}
 	p.chosen = p.units
 	p.countsFor = m.state.holds.At(m.state.orders.At(t.order).Hold).Network
@@ -136,9 +136,9 @@ func (m *Machine) takeBackReturn(t *namedTicket) {
 	ticket := *m.state.tickets.At(t.slot)
 	hold := m.state.orders.At(t.order).Hold
 	buyer := m.state.holds.At(hold).Buyer
-	m.endResales(t.order, 1<<t.index)
+	m.endResales(t.order, ticketAt(t.index))
 	details := m.editDetails(t.order)
-	details.Returned &^= 1 << t.index
+	details.Returned = details.Returned.without(ticketAt(t.index))
 	var units []holdfast.SeatIndex
 	for index, other := range m.state.ticketsOf(m.state.orders.At(t.order)) {
 		if !details.Returned.has(index) {
@@ -154,7 +154,7 @@ func (m *Machine) takeBackReturn(t *namedTicket) {
 	if !ticket.AddOn {
 		m.state.buyers.Edit(buyer).Tickets++
 	}
-	m.record(t.order, changeReturnWithdrawn.of(1<<t.index, 0))
+	m.record(t.order, changeReturnWithdrawn.of(ticketAt(t.index), 0))
 }
 
 // endResales forgets that these tickets wait for a buyer.
@@ -163,7 +163,7 @@ func (m *Machine) endResales(order orderSlot, tickets ticketSet) {
 	o := m.state.orders.At(order)
 	e := m.state.events[m.state.holds.At(o.Hold).Event]
 	for index, t := range m.state.ticketsOf(o) {
-		if (tickets & details.ForResale).has(index) {
+		if tickets.among(details.ForResale).has(index) {
 			delete(m.resales, resaleSeat{e.index, t.Seat})
 			e.units.SetReturned(t.Seat, false)
 			if e.units.HasDayLimits() { // other ticket types may use its capacity now
@@ -171,7 +171,7 @@ func (m *Machine) endResales(order orderSlot, tickets ticketSet) {
 			}
 		}
 	}
-	details.ForResale &^= tickets
+	details.ForResale = details.ForResale.without(tickets)
 }
 
 // hasReturnedAny reports whether the purchase of an order has returned one of some seats of the date e. Moving another of
@@ -258,7 +258,7 @@ func (s *state) ticketAt(o *orderRecord, seat holdfast.SeatIndex, among ticketSe
 // paid for the seat. If the organizer has taken the seat instead, to block it, give it away or reseat someone to it, the
 // refund is not lowered. Nor is it by a discount that staff give or fees that they waive, which sellers cannot give themselves.
 func (s *state) planResale(e *event, order orderSlot, index int, t *ticketRecord) refundPlans {
-	selected := ticketsByOrder{order: 1 << index}
+	selected := ticketsByOrder{order: ticketAt(index)}
 	lines := s.linesToRefund(s.orders.At(order), selected)
 	plans := s.planRefunds(lines, holdfast.RefundBuyer)
 	if e.units.State(t.Seat) != holdfast.Sold {
@@ -266,7 +266,7 @@ func (s *state) planResale(e *event, order orderSlot, index int, t *ticketRecord
 	}
 	next := s.orders.At(s.holds.At(e.units.Owner(t.Seat)).Order)
 	details := s.detailsOf(next)
-	_, sold := s.ticketAt(next, t.Seat, ^details.Returned)
+	_, sold := s.ticketAt(next, t.Seat, everyTicket.without(details.Returned))
 	isPaidByPromo := sold.PriceMinor > 0 && sold.DiscountMinor == sold.PriceMinor
 	hasStaffDiscount := s.staffDiscountOf(next) > 0 || s.changeThatMade(next).GoodwillMinor > 0
 	if sold.IsGift || (isPaidByPromo || hasStaffDiscount) && sold.PriceMinor >= t.PriceMinor {
@@ -307,7 +307,7 @@ func (e *event) onlineTotal(t *ticketRecord, promo *eventspec.Promo, withOrderFe
 // indexResales adds the returned seats of an order that has details to Machine.resales.
 func (m *Machine) indexResales(slot orderSlot, o *orderRecord) {
 	forResale := m.state.orderDetails.At(o.Details).ForResale
-	if forResale == 0 {
+	if forResale.isEmpty() {
 		return
 	}
 	e := m.state.eventOf(o)

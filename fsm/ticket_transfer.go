@@ -87,7 +87,7 @@ func (m *Machine) indexTransfers(slot orderSlot, o *orderRecord) {
 func (s *state) transferred(details *orderDetails) (set ticketSet) {
 	for _, x := range s.transfersOf(details) {
 		if x.State == holdfast.TransferAccepted {
-			set |= 1 << x.Index
+			set.add(ticketAt(x.Index))
 		}
 	}
 	return set
@@ -201,7 +201,7 @@ func (m *Machine) startTransfer(c *command.StartTransfer) holdfast.Outcome {
 		return holdfast.TransferLimit
 	}
 
-	m.cancelTransfers(t.order, 1<<t.index)
+	m.cancelTransfers(t.order, ticketAt(t.index))
 	x := transferRecord{ID: c.Transfer, EmailHash: c.EmailHash, StartedMs: m.state.wallMs, Index: uint8(t.index),
 		State: holdfast.TransferPending}
 	if len(c.Person) > 0 {
@@ -209,7 +209,7 @@ func (m *Machine) startTransfer(c *command.StartTransfer) holdfast.Outcome {
 	}
 	m.state.changeAddresses(t.order, func() { m.state.appendTransfer(m.editDetails(t.order), x) })
 	m.orderByTransfer.Add(container.HashID(m.hashSeed, x.ID), t.order)
-	m.record(t.order, changeTransferStarted.of(1<<t.index, 0))
+	m.record(t.order, changeTransferStarted.of(ticketAt(t.index), 0))
 	m.emailFriend(t.order, &x, holdfast.NotificationTransferStarted)
 	return holdfast.OK
 }
@@ -222,7 +222,7 @@ func (m *Machine) cancelTransfer(c *command.CancelTransfer) holdfast.Outcome {
 	}
 	switch m.state.transfers.At(slot).State {
 	case holdfast.TransferPending:
-		m.cancelTransfers(t.order, 1<<t.index)
+		m.cancelTransfers(t.order, ticketAt(t.index))
 	case holdfast.TransferAccepted, holdfast.TransferPast:
 		return holdfast.TransferEnded
 	}
@@ -243,7 +243,7 @@ func (m *Machine) cancelTransfers(order orderSlot, tickets ticketSet) {
 			if email == 0 {
 				m.deletePerson(x.ID.Hold())
 			}
-			m.record(order, changeTransferCancelled.of(1<<x.Index, 0))
+			m.record(order, changeTransferCancelled.of(ticketAt(x.Index), 0))
 		}
 	}
 }
@@ -276,15 +276,15 @@ func (m *Machine) acceptTransfer(c *command.AcceptTransfer) holdfast.Outcome {
 	if x.EmailHash == m.state.purchaseOf(m.state.orders.At(t.order)).EmailHash && x.EmailHash != (holdfast.EmailHash{}) {
 		x.State = holdfast.TransferPast
 		m.emailFriend(t.order, previous, holdfast.NotificationTransferred)
-		m.record(t.order, changeRecalled.of(1<<t.index, 0))
+		m.record(t.order, changeRecalled.of(ticketAt(t.index), 0))
 		return holdfast.OK
 	}
 	m.emailFriend(t.order, x, holdfast.NotificationTicketReceived)
 	if previous == nil {
-		m.record(t.order, changeTransferred.of(1<<t.index, 0))
+		m.record(t.order, changeTransferred.of(ticketAt(t.index), 0))
 	} else {
 		m.emailFriend(t.order, previous, holdfast.NotificationTransferred)
-		m.record(t.order, changeTransferred.withoutEmail().of(1<<t.index, 0))
+		m.record(t.order, changeTransferred.withoutEmail().of(ticketAt(t.index), 0))
 	}
 	return holdfast.OK
 }
@@ -312,16 +312,16 @@ func (m *Machine) recallTicket(c *command.RecallTicket) holdfast.Outcome {
 		return outcome
 	}
 
-	m.cancelTransfers(t.order, 1<<t.index)
+	m.cancelTransfers(t.order, ticketAt(t.index))
 	m.emailFriend(t.order, m.takeFromHolder(&t), holdfast.NotificationRecalled)
-	m.record(t.order, changeRecalled.of(1<<t.index, 0))
+	m.record(t.order, changeRecalled.of(ticketAt(t.index), 0))
 	return holdfast.OK
 }
 
 // reissueTickets raises the versions of the tickets that the buyer holds, and ends their transfers, after the order's
 // address was corrected. Tickets that were transferred stay as they are. It returns the others.
 func (m *Machine) reissueTickets(order orderSlot) ticketSet {
-	own := m.state.allTickets(m.state.orders.At(order)) &^ m.state.transferred(m.editDetails(order))
+	own := m.state.allTickets(m.state.orders.At(order)).without(m.state.transferred(m.editDetails(order)))
 	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
 		t := m.state.tickets.Edit(slot)
 		slot = t.Next
@@ -338,7 +338,7 @@ func (m *Machine) emailFriend(order orderSlot, x *transferRecord, reason holdfas
 	if x == nil || x.EmailHash == (holdfast.EmailHash{}) {
 		return 0
 	}
-	email := m.state.messageOf(holdfast.EffectReceipt, order, unlisted(reason, itemized).of(1<<x.Index, 0))
+	email := m.state.messageOf(holdfast.EffectReceipt, order, unlisted(reason, itemized).of(ticketAt(x.Index), 0))
 	email.Subject = aboutTransfer(x)
 	return m.addEmail(x.EmailHash, email)
 }
@@ -356,7 +356,7 @@ func (m *Machine) emailHolders(order orderSlot, reason holdfast.NotificationReas
 		return
 	}
 	details := m.state.orderDetails.At(slot)
-	tickets &^= details.Refunded &^ details.RefundedWithEvent
+	tickets = tickets.without(details.Refunded.without(details.RefundedWithEvent))
 	for _, x := range m.state.transfersOf(details) {
 		if x.State == holdfast.TransferAccepted && tickets.has(int(x.Index)) {
 			m.emailFriend(order, x, reason)

@@ -180,3 +180,20 @@ func (c *Codec) readLong(n Number) (b []byte) {
 	c.advance()
 	return b
 }
+
+// Words is a field with a number that is wider than 64 bits. It is repeated for each word, from the lowest to the last that is
+// not zero, so a Uint may be widened to it.
+func (c *Codec) Words(n Number, words []uint64) {
+	if c.Writing() {
+		for len(words) > 0 && words[len(words)-1] == 0 {
+			words = words[:len(words)-1]
+		}
+		for _, word := range words {
+			c.put(n, protowire.VarintType, word)
+		}
+		return
+	}
+	for i := 0; i < len(words) && c.next == n; i++ {
+		words[i] = c.readVarint(n)
+	}
+}

@@ -156,3 +156,22 @@ func TestABoundedListRefusesMoreThanFits(t *testing.T) {
 		}
 	}
 }
+
+func TestANumberCanBeWidenedToWords(t *testing.T) {
+	narrow := uint64(5)
+	var wide [3]uint64
+	wideFields := func(c *wire.Codec) { c.Words(1, wide[:]) }
+	written := write(func(c *wire.Codec) { wire.Uint(c, 1, &narrow) })
+	if err := read(written, wideFields); err != nil || wide != [3]uint64{5} || !bytes.Equal(write(wideFields), written) {
+		t.Fatalf("got %v, %v, or other bytes", wide, err)
+	}
+	wide = [3]uint64{0, 0, 7}
+	written = write(wideFields)
+	wide = [3]uint64{}
+	if err := read(written, wideFields); err != nil || wide != [3]uint64{0, 0, 7} {
+		t.Fatalf("got %v, %v", wide, err)
+	}
+	if err := read(written, func(c *wire.Codec) { c.Words(1, wide[:2]) }); err == nil {
+		t.Error("a word that does not fit is dropped")
+	}
+}
