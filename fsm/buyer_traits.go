@@ -238,7 +238,8 @@ func (m *Machine) traitsOfBuyer(e *event, h *holdRecord, traits holdfast.Traits)
 	return traits
 }
 
-// checkTraitsOfHold takes the checkout of a hold, or of an unpaid order, through the gate.
+// checkTraitsOfHold takes the checkout of a hold, or of an unpaid order, through the gate, also with the cards
+// that have paid for its vouchers.
 func (m *Machine) checkTraitsOfHold(e *event, h *holdRecord, traits *holdfast.Traits) holdfast.Outcome {
 	if *traits == noTraits {
 		return holdfast.OK
@@ -254,7 +255,15 @@ func (m *Machine) checkTraitsOfHold(e *event, h *holdRecord, traits *holdfast.Tr
 		r.chosen = e.unitsOf(h, nil)
 		r.ending = everyTicket // an unpaid order does not count beside itself
 	}
-	return m.askGate(e, r)
+	outcome := m.askGate(e, r)
+	uses, _ := e.voucherUsesOf(h.ID)
+	for _, u := range uses {
+		if outcome == holdfast.OK && u.isOpen() && !u.Card.IsZero() {
+			r.traits[holdfast.Card] = u.Card
+			outcome = m.askGate(e, r)
+		}
+	}
+	return outcome
 }
 
 // traitsToPayAgain returns the traits that an unpaid order would have after a payment with a card.

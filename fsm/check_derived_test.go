@@ -25,7 +25,8 @@ func TestEveryFieldIsStoredDerivedOrScratch(t *testing.T) {
 	used := usedOrder(t)
 	used.must(holdfast.OK, &command.Refund{Order: used.m.state.orderID(1), Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{11}})
 	sold := used.m
-	sold.state.manualPayments.Append(&sold.editPurchase(1).Payments, manualPayment{})
+	sold.state.orderPayments.Append(&sold.editDetails(1).Payments, orderPayment{})
+	sold.state.voucherCharges.Append(&sold.editDetails(1).Charges, voucherCharge{})
 	sold.state.changes.Append(&sold.editPurchase(1).Changes, changeRecord{})
 	sold.state.credits.Append(&sold.editPurchase(1).Credits, creditRecord{})
 	sold.state.notes.Append(&sold.editPurchase(1).Notes, noteRecord{})

@@ -37,6 +37,7 @@ func (c *checker) checkPayments() {
 		}
 	}
 	c.checkEffects()
+	c.checkVoucherUses()
 	c.checkOrderMoney()
 	c.checkPromos()
 }
@@ -117,8 +118,8 @@ func (c *checker) checkEffects() {
 			}
 			if owns && x.Kind == holdfast.EffectCapture {
 				p := c.state.payments.At(x.Payment)
-				c.require(x.Amount == p.Quote.TotalMinor && p.Order == x.Order, RuleMoney,
-					"%s captures %d, but the order's total is %d", x.ID, x.Amount, p.Quote.TotalMinor)
+				c.require(x.Amount == p.chargeMinor() && p.Order == x.Order, RuleMoney,
+					"%s captures %d, but the order's total is %d", x.ID, x.Amount, p.chargeMinor())
 			}
 		}
 	}

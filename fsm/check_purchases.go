@@ -11,19 +11,26 @@ func (c *checker) checkPurchaseRecords() {
 		return
 	}
 	s := &c.state
-	if err := s.validatePurchases(); err != nil {
+	err := s.validatePurchases()
+	if err == nil {
+		err = s.validatePaymentNumbers()
+	}
+	if err != nil {
 		c.require(false, RulePurchase, "%v", err)
 		return
 	}
-	type counts struct{ orders, pending, cards, changes, credits, payments, refunds, notes int }
+	type counts struct{ orders, pending, cards, changes, credits, payments, charges, refunds, notes int }
 	stored := counts{pending: s.pending.Len(), cards: s.cards.Len(), changes: s.changes.Len(), credits: s.credits.Len(),
-		payments: s.manualPayments.Len(), refunds: s.refunds.Len(), notes: s.notes.Len()}
+		payments: s.orderPayments.Len(), charges: s.voucherCharges.Len(), refunds: s.refunds.Len(), notes: s.notes.Len()}
+	var listed counts
 	for _, o := range s.orders.All() {
 		if o.Purchase != 0 {
 			stored.orders++
 		}
+		details := s.detailsOf(o)
+		listed.payments += len(s.orderPayments.Values(details.Payments))
+		listed.charges += len(s.voucherCharges.Values(details.Charges))
 	}
-	var listed counts
 	for _, p := range s.purchases.All() {
 		if p.Pending != 0 {
 			listed.pending++
@@ -36,7 +43,6 @@ func (c *checker) checkPurchaseRecords() {
 		listed.cards += len(s.cards.Values(p.OtherCards))
 		listed.changes += len(s.changes.Values(p.Changes))
 		listed.credits += len(s.credits.Values(p.Credits))
-		listed.payments += len(s.manualPayments.Values(p.Payments))
 		listed.refunds += len(s.refunds.Values(p.Refunds))
 	}
 	listed.orders = s.purchases.Len() + listed.changes
@@ -104,7 +110,7 @@ func (c *checker) checkFundsOf(o *orderRecord, details *orderDetails) {
 			c.require(false, RuleMoney, "%s has the credit %+v", s.idOf(o), *credit)
 		}
 	}
-	if details.Invoiced {
+	if _, vouchers := s.paidByVouchers(details); vouchers > 0 || s.isInvoiced(details) {
 		left := own + s.heldFrom(s.slotOf(o))
 		for _, source := range s.refundSources(s.slotOf(o), nil) {
 			c.require(source.minor >= 0, RuleMoney, "more than payment %d of %s has gone back", source.number, s.idOf(o))

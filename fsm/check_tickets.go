@@ -140,14 +140,14 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 // checkSaleKindOf checks what follows from how an order was sold.
 func (c *checker) checkSaleKindOf(o *orderRecord, h *holdRecord, details *orderDetails) {
 	wrong := ""
-	wasDue := func(p manualPayment) bool { return p.AmountMinor != p.SurplusMinor }
+	wasDue := func(p orderPayment) bool { return p.AmountMinor != p.SurplusMinor }
 	switch {
 	case int(o.Cashier) > len(c.state.events[h.Event].Cashiers),
 		o.Cashier != 0 && !o.Kind.ByStaff() && o.Kind != holdfast.SoldByPayment && o.Kind != holdfast.SoldElsewhere &&
-			c.state.changeThatMade(o).Origin == 0:
+			o.Kind != holdfast.SoldByVoucher && c.state.changeThatMade(o).Origin == 0:
 		wrong = "an invalid cashier"
-	case details.Invoiced && o.tenderAtSale() != holdfast.TenderInvoice,
-		!o.Kind.ByStaff() && !details.Invoiced && slices.ContainsFunc(c.state.manualPaymentsOf(o), wasDue):
+	case c.state.isInvoiced(details) && o.tenderAtSale() != holdfast.TenderInvoice,
+		!o.Kind.ByStaff() && !c.state.isInvoiced(details) && slices.ContainsFunc(c.state.manualPaymentsOf(o), wasDue):
 		wrong = "payments that it cannot have"
 	case (o.Kind == holdfast.SoldComplimentary || o.Kind == holdfast.SoldElsewhere) && details.Quote.TotalMinor != 0:
 		wrong = "a total above 0"

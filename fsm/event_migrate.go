@@ -559,6 +559,8 @@ func (c *eventCopy) copyOrderParts(o *orderRecord) {
 	for _, x := range history {
 		c.to.appendHistory(&details, *x)
 	}
+	details.Payments = container.CopyChain(&c.to.orderPayments, &c.from.orderPayments, details.Payments, nil)
+	details.Charges = container.CopyChain(&c.to.voucherCharges, &c.from.voucherCharges, details.Charges, nil)
 	o.Details = c.to.orderDetails.Add(details)
 }
 
@@ -587,7 +589,6 @@ func (c *eventCopy) copyPurchase(p purchaseRecord) purchaseSlot {
 	p.OtherCards = c.to.cards.Add(c.from.cards.Values(p.OtherCards))
 	p.Changes = container.CopyChain(&c.to.changes, &c.from.changes, p.Changes, func(x *changeRecord) { c.renumberOrders(&x.Order, &x.Origin) })
 	p.Credits = container.CopyChain(&c.to.credits, &c.from.credits, p.Credits, func(x *creditRecord) { c.renumberOrders(&x.Order, &x.Payer) })
-	p.Payments = container.CopyChain(&c.to.manualPayments, &c.from.manualPayments, p.Payments, func(x *manualPayment) { c.renumberOrders(&x.Order) })
 	p.Refunds = c.copyRefunds(p.Refunds)
 	p.Notes = c.copyNotes(p.Notes)
 	if p.Pending != 0 {

@@ -212,7 +212,7 @@ func TestMigrationRefusesDamagedData(t *testing.T) {
 // test fails when a field is added, as a reminder to handle it there.
 func TestMigrationKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
-		events images holds orders orderDetails tickets entries receiptLines tenderShares transfers history refunds manualPayments notes
+		events images holds orders orderDetails tickets entries receiptLines tenderShares transfers history refunds orderPayments voucherCharges notes
 		purchases pending changes cards credits
 		buyers waitlist payments effects emailTopics promos accessCodes persons chunks requestOutcomes recordsDerived
 		buyerSweepCursor paymentSweepCursor effectSweepCursor`)

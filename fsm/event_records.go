@@ -28,6 +28,8 @@ type topicRecords struct {
 
 	Expected []*expectedPayment `cbor:"15,keyasint,omitempty"` // oldest first; see updateExpected
 
+	VoucherUses []*voucherUse `cbor:"40,keyasint,omitempty"` // sorted by hold, and then oldest first
+
 	AllocationPeaks []allocationPeak     `cbor:"16,keyasint,omitempty"`
 	Deductions      []holdfast.Deduction `cbor:"17,keyasint,omitempty"` // in the order in which they were entered
 
@@ -50,7 +52,7 @@ type serials struct {
 // areConsistent reports whether stored records have the invariants on which commands and reads rely.
 func (e *topicRecords) areConsistent() bool {
 	return e.Life.SaleAtEnd <= holdfast.SaleClosed && e.External.isSorted() && e.Notices.areConsistent() &&
-		e.Review.hasValidDecisions() && !slices.ContainsFunc(e.Imports, importJob.isInconsistent)
+		e.Review.hasValidDecisions() && e.hasValidVoucherUses() && !slices.ContainsFunc(e.Imports, importJob.isInconsistent)
 }
 
 // withinLimits is for Check. A reader of snapshots does not ask it, because a limit is a rule for new input.

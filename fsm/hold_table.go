@@ -95,6 +95,7 @@ func (m *Machine) endHold(slot holdSlot, endReason holdfast.Outcome) {
 		e.activity.DropOuts.Add(endReason == holdfast.HoldExpired, h.Attempt > 0)
 	}
 	m.endChange(h.ID)
+	m.endVoucherUses(e, h.ID, 0)
 	if h.UsesCode {
 		m.state.accessCodes.Release(h.ID)
 	}

@@ -69,28 +69,29 @@ type state struct {
 //
 // A record refers by slot only to records of its own show, so a show can leave with all of them.
 type eventRecords struct {
-	events       []*event // in order of creation or arrival
-	images       images.Store
-	holds        container.Slab[holdSlot, holdRecord]
-	orders       container.Slab[orderSlot, orderRecord]
-	orderDetails container.Slab[detailsSlot, orderDetails] // only for orders that need them
-	tickets      container.Slab[ticketSlot, ticketRecord]
-	entries      container.Slab[ledgerSlot, entryRecord] // the ledgers of orders
-	receiptLines container.Chains[receiptLine]
-	tenderShares container.Chains[tenderShare]
-	transfers    container.Slab[transferSlot, transferRecord]
-	history      container.Slab[historySlot, historyRecord]
-	buyers       container.Slab[buyerSlot, buyerRecord]
-	waitlist     container.Slab[waitlistSlot, waitlistEntry]
+	events         []*event // in order of creation or arrival
+	images         images.Store
+	holds          container.Slab[holdSlot, holdRecord]
+	orders         container.Slab[orderSlot, orderRecord]
+	orderDetails   container.Slab[detailsSlot, orderDetails] // only for orders that need them
+	tickets        container.Slab[ticketSlot, ticketRecord]
+	entries        container.Slab[ledgerSlot, entryRecord] // the ledgers of orders
+	receiptLines   container.Chains[receiptLine]
+	tenderShares   container.Chains[tenderShare]
+	transfers      container.Slab[transferSlot, transferRecord]
+	history        container.Slab[historySlot, historyRecord]
+	orderPayments  container.Chains[orderPayment]
+	voucherCharges container.Chains[voucherCharge]
+	buyers         container.Slab[buyerSlot, buyerRecord]
+	waitlist       container.Slab[waitlistSlot, waitlistEntry]
 
-	purchases      container.Slab[purchaseSlot, purchaseRecord] // only for orders that need them
-	pending        container.Slab[pendingSlot, pendingChange]
-	changes        container.Chains[changeRecord]
-	cards          container.Chains[holdfast.Trait]
-	credits        container.Chains[creditRecord]
-	manualPayments container.Chains[manualPayment]
-	notes          container.Chains[noteRecord]
-	refunds        container.Chains[refundRecord]
+	purchases container.Slab[purchaseSlot, purchaseRecord] // only for orders that need them
+	pending   container.Slab[pendingSlot, pendingChange]
+	changes   container.Chains[changeRecord]
+	cards     container.Chains[holdfast.Trait]
+	credits   container.Chains[creditRecord]
+	notes     container.Chains[noteRecord]
+	refunds   container.Chains[refundRecord]
 
 	payments    container.Slab[paymentSlot, paymentRecord]
 	effects     container.Slab[effectSlot, effectRecord] // the outbox
@@ -167,7 +168,8 @@ func (s *eventRecords) freezeRecords(pin *container.Pin, events []*event) eventR
 	view.effectLists = s.effectLists.Freeze(pin)
 	view.accessCodes = s.accessCodes.Freeze(pin)
 	view.refunds = container.FreezeChains(&s.refunds, pin)
-	view.manualPayments = container.FreezeChains(&s.manualPayments, pin)
+	view.orderPayments = container.FreezeChains(&s.orderPayments, pin)
+	view.voucherCharges = container.FreezeChains(&s.voucherCharges, pin)
 	view.notes = container.FreezeChains(&s.notes, pin)
 	view.purchases = container.FreezeSlab(&s.purchases, pin)
 	view.pending = container.FreezeSlab(&s.pending, pin)
@@ -274,10 +276,10 @@ type orderDetails struct {
 	NewestEntry ledgerSlot // the latest ledger entry; 0 if there is only the sale
 	EntryCount  uint16     // length of that list
 
-	InvoiceDueMs int64 // the due date on the invoice, if Invoiced; wall clock
+	Payments container.Chain[orderPayment]  // for that at the provider, see orderRecord.Payment
+	Charges  container.Chain[voucherCharge] // of its tickets, if they are vouchers
 
-	Promo    holdfast.PromoCode // hash of the promotion code, or zero
-	Invoiced bool               // it was sold with an open invoice: see invoiceDue
+	Promo holdfast.PromoCode // hash of the promotion code, or zero
 }
 
 // ref returns the provider's id of the order's payment, or the reference of its invoice.
@@ -511,6 +513,8 @@ type paymentRecord struct {
 	Traits holdfast.Traits // the card is known from the sale or its refusal on
 
 	Quote eventspec.Quote // price breakdown when the attempt began; an unmatched payment has only a total
+	// VoucherMinor is the part of the total that vouchers pay. The provider charges the rest: see chargeMinor.
+	VoucherMinor int64
 
 	// The next fields say what became of the payment's money. Together with its refunds and the value of its order, they
 	// must satisfy the equation on holdfast.Ledger.

@@ -52,8 +52,8 @@ func (m *Machine) markUnpaid(payment paymentSlot) {
 	p.Order = 0
 	m.requireBalance(payment)
 	value := m.state.valueOf(m.state.orders.At(order))
-	m.book(order, m.state.newEntry(order, holdfast.LedgerCaptureFailed, p.Quote.TotalMinor, &value, &orderValue{}))
-	failed := changeCaptureFailed.of(value.open, p.Quote.TotalMinor)
+	m.book(order, m.state.newEntry(order, holdfast.LedgerCaptureFailed, p.chargeMinor(), &value, &orderValue{}))
+	failed := changeCaptureFailed.of(value.open, p.chargeMinor())
 	details := m.editDetails(order)
 	details.Kept = taxedSums{}
 

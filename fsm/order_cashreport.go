@@ -20,7 +20,7 @@ func (sv *StateView) CashReport(id holdfast.EventID, fromMs, untilMs int64) (all
 	}
 	addPayouts := func(refunds []refundRecord) {
 		for _, r := range refunds {
-			if r.isPaidOut() {
+			if r.isPaidOut() && r.Method.IsManual() {
 				add(r.PaidMs, view.CashierTotal{Cashier: e.cashier(r.Cashier), By: r.Method.String(), RefundedMinor: r.AmountMinor})
 			}
 		}
@@ -78,12 +78,12 @@ func (s *state) addSaleToCashReport(o *orderRecord, details *orderDetails, add f
 
 // addPaymentsToCashReport calls add for each payment after an order's sale, and for each correction.
 func (s *state) addPaymentsToCashReport(o *orderRecord, details *orderDetails, add func(atMs int64, total view.CashierTotal)) {
-	if s.purchaseOf(o).Payments == 0 {
+	if details.Payments == 0 {
 		return
 	}
 	payments := s.paymentsFor(o, details)
 	for i, p := range payments {
-		if p.isAtSale() {
+		if p.IsAtSale {
 			continue
 		}
 		total := view.CashierTotal{By: p.Method.String(), CollectedMinor: p.AmountMinor}

@@ -49,7 +49,7 @@ func (m *Machine) sellChange(e *event, slot holdSlot, payment paymentSlot, c *co
 func (m *Machine) completePaidChange(e *event, slot holdSlot, payment paymentSlot) holdfast.Outcome {
 	plan, outcome := m.planBuyersChange(e, m.state.holds.At(slot))
 	p := m.state.payments.At(payment)
-	if outcome != holdfast.OK || plan.difference() != p.Quote.TotalMinor {
+	if outcome != holdfast.OK || plan.difference() != p.chargeMinor() {
 		return holdfast.ChangeNotAllowed
 	}
 	if outcome := m.gateCheckoutOfChange(e, &plan, p.Traits[holdfast.Card]); outcome != holdfast.OK {

@@ -41,16 +41,13 @@ type tenderShare struct {
 	Class           eventspec.TaxClass
 }
 
-// issueSale stores the amounts of an order's first sale. For the order of a change, call it once that has its credit.
+// issueSale stores the payment and the amounts of an order's first sale. For the order of a change, call it once that has its credit.
 func (s *state) issueSale(order orderSlot) {
+	s.storePaymentAtSale(order)
 	o := s.orders.Edit(order)
 	details := s.detailsOf(o)
 	sale := s.saleEntry(o, &details)
 	o.Issued = s.issue(o, &details.Quote, &sale)
-	if details.Invoiced {
-		days := cmp.Or(s.eventOf(o).letterheadFor(o.Receipt).Seller.InvoiceDays, eventspec.InvoiceDaysDefault)
-		s.orderDetails.Edit(o.Details).InvoiceDueMs = o.SoldAtMs + int64(days)*24*3_600_000
-	}
 }
 
 // issue stores the amounts of a ledger entry, which has its serial by now.

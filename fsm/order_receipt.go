@@ -211,12 +211,12 @@ func (s *state) addPaymentsToReceipt(o *orderRecord, r *holdfast.Receipt) {
 	if (o.Kind.ByStaff() || byTransfer) && s.methodOf(o, &details).IsManual() {
 		r.Method = s.methodOf(o, &details)
 	}
-	if !details.Invoiced || byTransfer && s.invoiceDue(o, &details) == 0 {
+	if !s.isInvoiced(&details) || byTransfer && s.invoiceDue(o, &details) == 0 {
 		return
 	}
-	r.Due = holdfast.WallTime(details.InvoiceDueMs)
+	r.Due = holdfast.WallTime(s.invoiceOf(&details).DeadlineMs)
 	r.PayTo = s.eventOf(o).letterheadFor(o.Receipt).Seller.PayTo
-	for _, p := range s.manualPaymentsOf(o) {
+	for _, p := range s.paymentsFor(o, &details) {
 		r.PaidMinor += p.AmountMinor - p.SurplusMinor
 	}
 	r.DueMinor = s.invoiceDue(o, &details)

@@ -46,7 +46,7 @@ func (x *entryRecord) setTenders(refunds []refundRecord, rest holdfast.Tender) {
 	}
 }
 
-// tenderAtSale returns the tender of what the buyer paid, or was invoiced, at the sale. That payment has no record.
+// tenderAtSale returns the tender of what the buyer paid, or was invoiced, at the sale, beside credit and vouchers.
 func (o *orderRecord) tenderAtSale() holdfast.Tender {
 	switch o.Kind {
 	case holdfast.SoldForCash:
@@ -57,6 +57,8 @@ func (o *orderRecord) tenderAtSale() holdfast.Tender {
 		return holdfast.TenderInvoice
 	case holdfast.SoldByExchange:
 		return holdfast.TenderExchange
+	case holdfast.SoldByVoucher:
+		return holdfast.TenderVoucher
 	}
 	return holdfast.TenderOnline
 }
@@ -67,7 +69,8 @@ func (s *state) tendersOf(o *orderRecord, entry *entryRecord, minor int64) (part
 	case holdfast.LedgerSale:
 		credit := min(s.creditOf(o), minor) // the old order's credit note has refunded the rest
 		parts[holdfast.TenderExchange] = credit
-		parts[o.tenderAtSale()] += minor - credit
+		parts[holdfast.TenderVoucher], _ = s.paidByVouchers(new(s.detailsOf(o)))
+		parts[o.tenderAtSale()] += minor - credit - parts[holdfast.TenderVoucher]
 	case holdfast.LedgerRefund, holdfast.LedgerExchange, holdfast.LedgerInvoiceCancelled:
 		for t, back := range entry.Tenders {
 			parts[t] = -back
@@ -122,7 +125,7 @@ type reclassification struct {
 }
 
 // A correction is two payments at one time, so its amount only passes through the other tenders.
-func (p *manualPayment) reclassifications() (all []reclassification) {
+func (p *orderPayment) reclassifications() (all []reclassification) {
 	add := func(minor int64, from holdfast.Tender) {
 		if minor != 0 {
 			all = append(all, reclassification{atMs: p.AtMs, minor: minor, from: from, to: p.Method.Tender()})

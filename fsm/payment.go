@@ -16,8 +16,11 @@ import (
 // ref returns the payment's ID at the provider. It is empty until that ID is known.
 func (p *paymentRecord) ref() []byte { return p.Ref[:p.RefBytes] }
 
-// costsNothing reports whether the total is 0, in which case the provider is not involved.
-func (p *paymentRecord) costsNothing() bool { return p.Quote.TotalMinor == 0 }
+// chargeMinor returns what the provider is to charge.
+func (p *paymentRecord) chargeMinor() int64 { return p.Quote.TotalMinor - p.VoucherMinor }
+
+// costsNothing reports whether nothing is to be charged, in which case the provider is not involved.
+func (p *paymentRecord) costsNothing() bool { return p.chargeMinor() == 0 }
 
 // isOpen reports whether the payment attempt is still in progress, and so can still lead to a sale.
 func (p *paymentRecord) isOpen() bool { return p.State == holdfast.PaymentBegun }
@@ -25,7 +28,7 @@ func (p *paymentRecord) isOpen() bool { return p.State == holdfast.PaymentBegun 
 // capturedOrCapturing returns the amount that has been charged to the buyer, or is about to be.
 func (p *paymentRecord) capturedOrCapturing() int64 {
 	if p.State == holdfast.PaymentCapturing {
-		return p.Quote.TotalMinor
+		return p.chargeMinor()
 	}
 	return p.Captured
 }
@@ -258,7 +261,7 @@ func (s *state) amountOf(h *holdRecord, payment paymentSlot) int64 {
 	case h.State == holdfast.HoldSold:
 		return s.detailsOf(s.orders.At(h.Order)).Quote.TotalMinor
 	case payment != 0:
-		return s.payments.At(payment).Quote.TotalMinor
+		return s.payments.At(payment).chargeMinor()
 	}
 	return h.Amount
 }

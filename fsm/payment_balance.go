@@ -41,7 +41,9 @@ func (s *state) planPayouts(funds []fund, how payoutChoice, planned []refundReco
 		for _, source := range s.splitFund(f, planned) {
 			r := refundRecord{Payer: f.payer, Payment: source.number, GrantedMs: s.wallMs, AmountMinor: source.minor,
 				Method: source.method, Stage: refundDue}
-			if how.manual && !r.Method.IsManual() {
+			if r.Method == holdfast.ByVoucher { // staff do not turn a voucher into cash
+				r.Stage = refundPaid
+			} else if how.manual && !r.Method.IsManual() {
 				r.Method = holdfast.ByBankTransfer
 			}
 			joinsPayoutFile := source.isFromStatement && !how.manual // the statement has the payer's account

@@ -74,7 +74,7 @@ func (m *Machine) offersBankTransfer(e *event, h *holdRecord) bool {
 		return false
 	}
 	canConfirm := s.hasEmailWorker && eventspec.ReachesOutside(e.spec.Organization)
-	isOwnChoice := s.buyers.At(h.Buyer).ID != h.ID.StaffBuyer() && !isOffer(h.ID) && !m.isForChange(h.ID)
+	isOwnChoice := s.buyers.At(h.Buyer).ID != h.ID.StaffBuyer() && !isOffer(h.ID) && !m.isForChange(h.ID) && !e.hasVouchers(h.ID)
 	isOnSale := e.saleState == holdfast.SaleOpen && !e.inBallotPhase && !s.pausedAfterRestore
 	othersWait := s.makesVisitorsWait(e) || len(e.waitlist) > 0 || m.isOversubscribed(e)
 	stock := e.units.Sellable(e.spec.EndedTiers(s.wallMs))

@@ -87,7 +87,7 @@ func (s *state) hasBoughtNothing(h *holdRecord) bool {
 		return false
 	}
 	o := s.orders.At(h.Order)
-	return o.Kind == holdfast.SoldByTransfer && s.orderDetails.Has(o.Details) && !s.orderDetails.At(o.Details).Invoiced
+	return o.Kind == holdfast.SoldByTransfer && s.orderDetails.Has(o.Details) && !s.isInvoiced(s.orderDetails.At(o.Details))
 }
 
 // findBankTransfer returns the confirmed transfer that makes, or has made, an order. It returns nil if there is none.
@@ -139,15 +139,15 @@ func (m *Machine) receiveBankTransfer(e *event, x *expectedPayment, c *command.R
 	case slot != 0:
 		m.sellByTransfer(e, slot, x, p)
 	case m.isSold(x.Hold): // its parts have got their order just now
-		m.payNewOrder(s.holds.At(m.findHold(x.Hold)).Order, []manualPayment{p}, nil)
+		m.payNewOrder(s.holds.At(m.findHold(x.Hold)).Order, []orderPayment{p}, nil)
 	default:
-		m.payNewOrder(m.makeEmptyOrder(e, x), []manualPayment{p}, &changeCancelled)
+		m.payNewOrder(m.makeEmptyOrder(e, x), []orderPayment{p}, &changeCancelled)
 	}
 	return holdfast.OK
 }
 
 // addPart keeps money that is too little, and asks the buyer for the rest.
-func (m *Machine) addPart(e *event, x *expectedPayment, p *manualPayment) {
+func (m *Machine) addPart(e *event, x *expectedPayment, p *orderPayment) {
 	part := transferPart{AmountMinor: p.AmountMinor, AtMs: m.state.wallMs, BookedMs: p.BookedMs, BankEntry: p.BankEntry,
 		Reference: p.Reference.String(), Cashier: p.Cashier}
 	x = m.state.updateExpected(e, x.Hold, func(x *expectedPayment) { x.Transfer.Parts = append(x.Transfer.Parts, part) })
@@ -176,12 +176,12 @@ func (m *Machine) takePart(e *event, p *transferPart) {
 }
 
 // takeParts returns the money of a transfer as payments for its order.
-func (m *Machine) takeParts(e *event, hold holdfast.HoldID) (payments []manualPayment) {
+func (m *Machine) takeParts(e *event, hold holdfast.HoldID) (payments []orderPayment) {
 	m.state.updateExpected(e, hold, func(x *expectedPayment) {
 		for i := range x.Transfer.Parts {
 			if p := &x.Transfer.Parts[i]; p.LeftMs == 0 {
 				m.takePart(e, p)
-				payments = append(payments, manualPayment{AmountMinor: p.AmountMinor, BookedMs: p.BookedMs, BankEntry: p.BankEntry,
+				payments = append(payments, orderPayment{AmountMinor: p.AmountMinor, BookedMs: p.BookedMs, BankEntry: p.BankEntry,
 					Cashier: p.Cashier, Method: holdfast.ByBankTransfer, Reference: newReference(p.Reference)})
 			}
 		}
@@ -207,16 +207,18 @@ func (m *Machine) holdAgain(e *event, x *expectedPayment) holdSlot {
 }
 
 // sellByTransfer turns a hold into an order. Its parts and the last payment are at least its price.
-func (m *Machine) sellByTransfer(e *event, slot holdSlot, x *expectedPayment, last manualPayment) {
+func (m *Machine) sellByTransfer(e *event, slot holdSlot, x *expectedPayment, last orderPayment) {
 	payments := append(m.takeParts(e, x.Hold), last)
 	m.setPerson(x.Hold, x.Recipient)
 	o := orderRecord{Kind: holdfast.SoldByTransfer, State: holdfast.OrderPaid,
 		Purchase: m.beginPurchase(e, x.Transfer.EmailHash, x.Transfer.Traits)}
-	m.payNewOrder(m.makeOrder(e, slot, o, orderDetails{Quote: x.Quote, Invoiced: true}, ""), payments, &changeSold)
+	details := orderDetails{Quote: x.Quote}
+	m.state.expectPayment(&details)
+	m.payNewOrder(m.makeOrder(e, slot, o, details, ""), payments, &changeSold)
 }
 
 // payNewOrder gives an order its first payments, announces it unless kind is nil, and makes the refund of each surplus due.
-func (m *Machine) payNewOrder(order orderSlot, payments []manualPayment, kind *changeKind) {
+func (m *Machine) payNewOrder(order orderSlot, payments []orderPayment, kind *changeKind) {
 	s := &m.state
 	o := s.orders.At(order)
 	due := s.invoiceDue(o, new(s.detailsOf(o)))

@@ -152,9 +152,10 @@ func (m *Machine) checkAttempt(
 	if repeated && current != 0 {
 		quote = m.state.payments.At(current).Quote
 	}
+	charge := quote.TotalMinor - m.state.voucherPart(h, quote.TotalMinor)
 	promoValid := promo != nil || c.Promo == (holdfast.PromoCode{}) || repeated
 	switch {
-	case promoValid && c.Amount != e.money(quote.TotalMinor):
+	case promoValid && c.Amount != e.money(charge):
 		return quote, holdfast.AmountMismatch
 	case m.state.pausedAfterRestore:
 		return quote, holdfast.PaymentsPaused
@@ -162,8 +163,10 @@ func (m *Machine) checkAttempt(
 		return quote, m.checkRepeatedAttempt(current, c)
 	case c.Attempt > holdfast.AttemptsMax:
 		return quote, holdfast.AttemptsExhausted
-	case promoValid && quote.TotalMinor > 0 && quote.TotalMinor < e.smallestCharge():
+	case promoValid && charge > 0 && charge < e.smallestCharge():
 		return quote, holdfast.AmountTooSmall
+	case promoValid && charge > 0 && charge < quote.TotalMinor && c.Capture != holdfast.CaptureAutomatic:
+		return quote, holdfast.VoucherNotAccepted
 	case !promoValid:
 		return quote, holdfast.PromoUnknown
 	case promo != nil && h.State != holdfast.HoldSold && !m.canUsePromo(e, promo, m.countsPromo(current, c.Promo)):
@@ -243,7 +246,9 @@ func (m *Machine) beginAttempt(e *event, slot holdSlot, c *command.BeginPayment,
 	if h.State != holdfast.HoldSold {
 		p.Promo = c.Promo
 	}
-	if p.Capture == holdfast.CaptureAutomatic && !m.isForChange(h.ID) { // a late payment changes no order
+	p.VoucherMinor = m.state.voucherPart(&h, quote.TotalMinor)
+	// A late payment changes no order, and its vouchers are released.
+	if p.Capture == holdfast.CaptureAutomatic && !m.isForChange(h.ID) && p.VoucherMinor == 0 {
 		p.Seats = putChunks(&m.state.chunks, e.encodeSeats(e.unitsOf(&h, nil)))
 	}
 	payment := m.addPayment(p)

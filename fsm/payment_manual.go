@@ -72,7 +72,7 @@ func (m *Machine) recordPayment(c *command.RecordPayment) holdfast.Outcome {
 	paid := p.AmountMinor - p.SurplusMinor
 	settles := paid > 0 && paid == due
 	switch {
-	case p.isFromStatement() && slices.ContainsFunc(earlier, func(x manualPayment) bool { return x.BankEntry == p.BankEntry }):
+	case p.isFromStatement() && slices.ContainsFunc(earlier, func(x orderPayment) bool { return x.BankEntry == p.BankEntry }):
 		return holdfast.OK
 	case p.AmountMinor == 0, due == 0 && !c.EvenIfPaid:
 		return holdfast.InvoiceNotOpen
@@ -98,8 +98,8 @@ func (m *Machine) recordPayment(c *command.RecordPayment) holdfast.Outcome {
 }
 
 // newManualPayment returns the payment that a command records while an amount is due.
-func newManualPayment(c *command.RecordPayment, due int64) manualPayment {
-	p := manualPayment{AmountMinor: cmp.Or(c.AmountMinor, due), Method: cmp.Or(c.Method, holdfast.ByBankTransfer),
+func newManualPayment(c *command.RecordPayment, due int64) orderPayment {
+	p := orderPayment{AmountMinor: cmp.Or(c.AmountMinor, due), Method: cmp.Or(c.Method, holdfast.ByBankTransfer),
 		Reference: newReference(c.Reference), BankEntry: c.BankEntry, BookedMs: c.BookedMs, IsReturnedRefund: c.IsReturnedRefund}
 	p.SurplusMinor = max(p.AmountMinor-due, 0)
 	if c.IsReturnedRefund {
@@ -108,14 +108,14 @@ func newManualPayment(c *command.RecordPayment, due int64) manualPayment {
 	return p
 }
 
-func (e *event) isWrongAmount(c *command.RecordPayment, p *manualPayment, due int64) bool {
+func (e *event) isWrongAmount(c *command.RecordPayment, p *orderPayment, due int64) bool {
 	currency, _ := e.spec.Currency.Rule()
 	isMistyped := !p.isFromStatement() && p.AmountMinor != due && p.AmountMinor%currency.ChargeStep != 0
 	return isMistyped || c.ExpectedDueMinor != 0 && c.ExpectedDueMinor != due || p.SurplusMinor > surplusMinorMax
 }
 
 // refundSurplus makes the refund due for what an order's payment has beyond what was due, if anything.
-func (m *Machine) refundSurplus(order orderSlot, number uint16, p *manualPayment) {
+func (m *Machine) refundSurplus(order orderSlot, number uint16, p *orderPayment) {
 	if p.SurplusMinor == 0 {
 		return
 	}
@@ -127,20 +127,19 @@ func (m *Machine) refundSurplus(order orderSlot, number uint16, p *manualPayment
 }
 
 // addManualPayment stores a payment with the current time and author.
-func (m *Machine) addManualPayment(order orderSlot, p manualPayment) {
+func (m *Machine) addManualPayment(order orderSlot, p orderPayment) {
 	p.Cashier = m.state.cashierNumber(m.state.dateOf(order), m.author)
 	m.storeManualPayment(order, p)
 }
 
 // storeManualPayment stores a payment that has its cashier, with the current time.
-func (m *Machine) storeManualPayment(order orderSlot, p manualPayment) {
+func (m *Machine) storeManualPayment(order orderSlot, p orderPayment) {
 	e := m.state.dateOf(order)
-	p.Order = order
 	p.AtMs = m.state.wallMs
 	for _, moved := range p.reclassifications() {
 		m.state.indexReclassification(&m.state.orderIndex, e, order, moved)
 	}
-	m.state.manualPayments.Append(&m.editPurchase(order).Payments, p)
+	m.state.orderPayments.Append(&m.editDetails(order).Payments, p)
 	m.updateAttention(order)
 }
 
@@ -180,12 +179,13 @@ func (m *Machine) correctPayment(c *command.CorrectPayment) holdfast.Outcome {
 			m.storeRefund(0, &r)
 		}
 	}
-	m.addManualPayment(order, manualPayment{AmountMinor: -wrong.AmountMinor, SurplusMinor: -wrong.SurplusMinor, Method: wrong.Method,
+	m.addManualPayment(order, orderPayment{AmountMinor: -wrong.AmountMinor, SurplusMinor: -wrong.SurplusMinor, Method: wrong.Method,
 		Corrects: c.Payment})
 	if c.Method != 0 {
 		right := wrong
 		right.Method = c.Method
 		right.Corrects = c.Payment
+		right.IsAtSale = false
 		m.addManualPayment(order, right)
 	}
 	m.record(order, changePaymentCorrected.of(noTickets, wrong.AmountMinor))
@@ -197,8 +197,8 @@ func (m *Machine) correctPayment(c *command.CorrectPayment) holdfast.Outcome {
 
 // canTakeBack reports whether staff can say that a payment never came: it was made after the sale, and none of its money
 // can have left. original is its number before any correction.
-func (s *state) canTakeBack(o *orderRecord, details *orderDetails, p *manualPayment, original uint16) bool {
-	paysInvoice := details.Invoiced && p.AmountMinor > p.SurplusMinor
+func (s *state) canTakeBack(o *orderRecord, details *orderDetails, p *orderPayment, original uint16) bool {
+	paysInvoice := s.isInvoiced(details) && p.AmountMinor > p.SurplusMinor
 	if !paysInvoice && p.SurplusMinor == 0 || paysInvoice && !details.Exchanged.isEmpty() {
 		return false
 	}

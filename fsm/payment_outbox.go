@@ -30,7 +30,7 @@ func (m *Machine) enqueueEffect(payment paymentSlot, kind holdfast.EffectKind, u
 		State:       holdfast.EffectPending,
 	}
 	if kind == holdfast.EffectCapture {
-		effect.Amount = p.Quote.TotalMinor
+		effect.Amount = p.chargeMinor()
 		effect.DeadlineMs = m.state.wallMs + captureWithinMs
 	}
 	p.Effect = m.addEffect(effect)
@@ -202,10 +202,12 @@ func accountGroup(account holdfast.PaymentAccount) uint32 {
 }
 
 // retryLater schedules a retry of a failed effect. After effectTriesMax tries it gives up, and marks the effect as
-// dead-lettered for an operator to handle. It never gives up a refund, because staff could then pay it a second time.
+// dead-lettered for an operator to handle. It never gives up a refund, because staff could then pay it a second time,
+// nor the effect of a voucher.
 func (m *Machine) retryLater(slot effectSlot, code string) {
 	m.recordTry(slot, code)
-	goesOn := m.state.effects.At(slot).Kind == holdfast.EffectRefund && m.state.clusterVersion >= 2
+	kind := m.state.effects.At(slot).Kind
+	goesOn := kind == holdfast.EffectRefund && m.state.clusterVersion >= 2 || kind.IsOfVoucher()
 	if int(m.state.effects.At(slot).Tries) >= m.state.limits.EffectTriesMax && !goesOn {
 		m.giveUp(slot)
 		return

@@ -169,6 +169,9 @@ func (m *Machine) completeEffect(slot effectSlot) {
 		refunds = m.state.refundsIn(slot)
 	}
 	m.dropEffect(slot)
+	if effect.Kind == holdfast.EffectVoucher {
+		m.state.events[effect.Event].deleteVoucherUse(&effect)
+	}
 	m.addEmailToHistory(&effect, true)
 	m.restartOffer(&effect)
 	if effect.Payment == 0 {
@@ -216,6 +219,8 @@ func (m *Machine) failEffect(slot effectSlot, c *command.AckEffect) {
 	case effect.Kind == holdfast.EffectCheckStatus:
 		m.dropEffect(slot)
 		m.endGraceEarly(effect.Payment)
+	case effect.Kind.IsOfVoucher():
+		m.retryLater(slot, c.ErrorCode)
 	case effect.Kind == holdfast.EffectCapture:
 		m.markPaymentFailed(effect.Payment)
 	case effect.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0:
@@ -265,7 +270,7 @@ func (m *Machine) handleCaptureBeforeVoid(payment paymentSlot, amount int64, car
 	slot := m.findHold(p.Hold)
 	e := m.state.events[p.Event]
 	switch {
-	case !p.isOpen() || amount != p.Quote.TotalMinor || slot == 0 || m.state.holds.At(slot).State != holdfast.HoldCancelling:
+	case !p.isOpen() || amount != p.chargeMinor() || slot == 0 || m.state.holds.At(slot).State != holdfast.HoldCancelling:
 	case m.isForChange(p.Hold):
 		if m.completePaidChange(e, slot, payment) == holdfast.OK {
 			return

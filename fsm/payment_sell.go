@@ -125,14 +125,15 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment pa
 	return holdfast.OK
 }
 
-// saleTotal returns the total price of a hold. If there is a payment attempt, that is the price fixed when the attempt
+// saleTotal returns the price of a hold, less its vouchers. If there is a payment attempt, that is the price fixed when the attempt
 // began. Otherwise it is computed with the event's current fees and tax.
 func (m *Machine) saleTotal(e *event, h *holdRecord, payment paymentSlot, c *command.Sell) int64 {
 	switch {
 	case payment != 0:
-		return m.state.payments.At(payment).Quote.TotalMinor
+		return m.state.payments.At(payment).chargeMinor()
 	case e.paymentRules.Enabled(), c.SaleKind.ByStaff():
-		return m.quote(e, h, c.Discount()).TotalMinor
+		total := m.quote(e, h, c.Discount()).TotalMinor
+		return total - m.state.voucherPart(h, total)
 	}
 	return h.Amount
 }
@@ -179,7 +180,7 @@ func (m *Machine) attachPaymentToOrder(order orderSlot, payment paymentSlot) {
 	p.Order = order
 	m.state.orders.Edit(order).Payment = payment
 	if p.Capture == holdfast.CaptureAutomatic {
-		p.Captured = p.Quote.TotalMinor
+		p.Captured = p.chargeMinor()
 		m.setPaymentState(payment, holdfast.PaymentCaptured)
 		m.markPaid(order)
 	} else {
@@ -200,17 +201,17 @@ func (m *Machine) markPaid(order orderSlot) {
 	m.noteResalesOf(order)
 }
 
-// sellWithoutPayment turns a hold into an order that has no payment in the shard: it is free of charge, sold by staff,
-// or the event has no payment rules.
+// sellWithoutPayment turns a hold into an order that has no payment in the shard: it is free of charge, paid by
+// vouchers, sold by staff, or the event has no payment rules.
 func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlot, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
 	details := orderDetails{Quote: m.quote(e, &h, c.Discount()), Promo: c.Promo}
 	address := c.EmailHash
+	voucherMinor := m.state.voucherPart(&h, details.Quote.TotalMinor)
 	var traits holdfast.Traits
 	if c.SaleKind.ByStaff() {
 		o.Cashier = m.state.cashierNumber(e, m.author)
-		details.Invoiced = c.InvoiceOpen && details.Quote.TotalMinor > 0
 	} else {
 		traits = m.traitsOfBuyer(e, &h, c.Traits)
 	}
@@ -218,6 +219,7 @@ func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlo
 	case payment != 0:
 		p := *m.state.payments.At(payment)
 		details = detailsFromPayment(&p)
+		voucherMinor = p.VoucherMinor
 		address = p.EmailHash
 		traits = p.Traits
 		o.CountsPromo = p.CountsPromo
@@ -230,10 +232,18 @@ func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlo
 		m.incrementPromo(e.index, c.Promo)
 		o.CountsPromo = true
 	}
+	m.state.payByVouchers(e, h.ID, voucherMinor, &details)
+	isInvoice := c.SaleKind.ByStaff() && c.InvoiceOpen && details.Quote.TotalMinor > voucherMinor
+	if isInvoice {
+		m.state.expectPayment(&details)
+	}
+	if voucherMinor > 0 && !c.SaleKind.ByStaff() {
+		o.Kind = holdfast.SoldByVoucher
+	}
 	o.Purchase = m.beginPurchase(e, address, traits)
 	order := m.makeOrder(e, slot, o, details, c.Payment)
 	kind := changeSold
-	if details.Invoiced {
+	if isInvoice {
 		m.updateAttention(order)
 		kind = changeInvoiced
 	}
@@ -247,7 +257,9 @@ func detailsFromPayment(p *paymentRecord) orderDetails {
 // makePaidOrder is makeOrder for the first order of a purchase, which a payment at the provider buys.
 func (m *Machine) makePaidOrder(e *event, slot holdSlot, p *paymentRecord, ref string) orderSlot {
 	o := orderRecord{Purchase: m.beginPurchase(e, p.EmailHash, p.Traits), Kind: holdfast.SoldByPayment}
-	return m.makeOrder(e, slot, o, detailsFromPayment(p), ref)
+	details := detailsFromPayment(p)
+	m.state.payByVouchers(e, p.Hold, p.VoucherMinor, &details)
+	return m.makeOrder(e, slot, o, details, ref)
 }
 
 // makeOrder turns a hold into an order with tickets, and marks its seats as sold.
@@ -282,6 +294,7 @@ func (m *Machine) makeOrder(
 	order = m.addOrder(e, o)
 	m.state.holds.Edit(slot).Order = order
 	m.transitionUnits(e, slot, from, holdfast.Sold)
+	m.endVoucherUses(e, sold.ID, order)
 	return order
 }
 
@@ -293,13 +306,16 @@ func (m *Machine) checkRepeatedSale(e *event, h *holdRecord, c *command.Sell) ho
 	if c.SaleKind != holdfast.SoldByPayment {
 		attempt = 0
 	}
-	total := m.state.detailsOf(order).Quote.TotalMinor
+	details := m.state.detailsOf(order)
+	voucherMinor, _ := m.state.paidByVouchers(&details)
+	total := details.Quote.TotalMinor - voucherMinor
+	isSameKind := c.SaleKind == order.Kind || c.SaleKind == holdfast.SoldWithoutCharge && order.Kind == holdfast.SoldByVoucher
 	if order.Payment != 0 {
-		total = m.state.payments.At(order.Payment).Quote.TotalMinor
+		total = m.state.payments.At(order.Payment).chargeMinor()
 	}
 	switch {
 	case order.State == holdfast.OrderUnpaid || order.State == holdfast.OrderCancelled:
-	case c.SaleKind == order.Kind && c.Attempt == attempt && c.Amount == e.money(total) && c.Payment == string(order.ref()):
+	case isSameKind && c.Attempt == attempt && c.Amount == e.money(total) && c.Payment == string(order.ref()):
 		return holdfast.OK
 	}
 	return holdfast.HoldAlreadySold

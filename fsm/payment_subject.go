@@ -16,6 +16,7 @@ const (
 	subjectUnsoldHold                         // the hold of a payment link, a returned payment or a future offer; the email keeps its person
 	subjectTransfer                           // the transfer whose friend gets the email
 	subjectBallotEntry                        // the entry whose entrant gets the email
+	subjectVoucherUse                         // the use that an EffectVoucher settles
 )
 
 func aboutOffer(id holdfast.HoldID) effectSubject      { return effectSubject{subjectOffer, id} }
@@ -39,6 +40,9 @@ func (s effectSubject) isZero() bool { return s == effectSubject{} }
 
 // subjectKind returns the only kind of subject that the effect can have. So snapshots need not store the kind.
 func (x *effectRecord) subjectKind() subjectKind {
+	if x.Kind == holdfast.EffectVoucher {
+		return subjectVoucherUse
+	}
 	switch x.Reason {
 	case holdfast.NotificationOffered:
 		return subjectOffer

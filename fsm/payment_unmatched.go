@@ -124,7 +124,7 @@ func (m *Machine) captureUnmatched(payment paymentSlot, amount int64) {
 func (m *Machine) sellFromLatePayment(payment paymentSlot) bool {
 	p := *m.state.payments.At(payment)
 	e := m.state.events[p.Event]
-	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 || !m.allowsLateSale(e, p.Hold) {
+	if p.Seats == 0 || p.Captured != p.chargeMinor() || m.findHold(p.Hold) != 0 || !m.allowsLateSale(e, p.Hold) {
 		return false
 	}
 	promo := e.paymentRules.Promo(p.Promo)

@@ -40,11 +40,14 @@ func (m *Machine) quoteView(event holdfast.EventID, q query.QuoteRequest) (holdf
 	}
 	quote := m.quote(e, h, q.Discount)
 	tickets, orderFee, sum := m.state.billView(h, quote)
+	voucherMinor := m.state.voucherPart(h, quote.TotalMinor)
+	charge := quote.TotalMinor - voucherMinor
 	view := holdfast.Quote{
+		Vouchers:  e.appliedVouchers(h.ID, voucherMinor),
 		Tickets:   tickets,
 		OrderFee:  orderFee,
 		LineItems: sum.LineItems(),
-		Total:     e.money(quote.TotalMinor),
+		Total:     e.money(charge),
 		Mode:      e.paymentRules.Mode,
 		Account:   e.paymentRules.Account,
 		Attempt:   h.Attempt,
@@ -52,7 +55,7 @@ func (m *Machine) quoteView(event holdfast.EventID, q query.QuoteRequest) (holdf
 	switch {
 	case m.state.pausedAfterRestore && quote.TotalMinor > 0:
 		view.Refused = holdfast.PaymentsPaused
-	case quote.TotalMinor > 0 && quote.TotalMinor < e.smallestCharge():
+	case charge > 0 && charge < e.smallestCharge():
 		view.Refused = holdfast.AmountTooSmall
 	}
 	if payment := m.currentPayment(h); payment != 0 {
@@ -239,6 +242,12 @@ func (s *state) effectView(slot effectSlot) holdfast.Effect {
 	v.Hold = cmp.Or(x.Subject.offer(), x.Subject.unsoldHold())
 	v.Transfer = x.Subject.transfer()
 	v.BallotEntry = x.Subject.ballotEntry()
+	if x.Kind == holdfast.EffectVoucher {
+		use := e.VoucherUses[e.findVoucherUse(x.Subject.id)]
+		v.Hold = use.Hold
+		v.Voucher = use.Voucher
+		v.VoucherUse = use.ID
+	}
 	if x.Order != 0 {
 		o := s.orders.At(x.Order)
 		v.Hold = s.holds.At(o.Hold).ID
@@ -258,7 +267,7 @@ func (s *state) effectView(slot effectSlot) holdfast.Effect {
 			}
 		}
 		if x.Amount == 0 {
-			v.Amount = e.money(p.Quote.TotalMinor)
+			v.Amount = e.money(p.chargeMinor())
 		}
 	}
 	return v
@@ -275,7 +284,7 @@ func (s *state) paymentView(slot paymentSlot) holdfast.Payment {
 		Ref:           string(p.ref()),
 		State:         p.State,
 		CaptureMethod: p.Capture,
-		Amount:        e.money(p.Quote.TotalMinor),
+		Amount:        e.money(p.chargeMinor()),
 		StartedAt:     holdfast.WallTime(p.StartedMs),
 		Unmatched:     p.Unmatched,
 		Disputes:      p.disputeViews(),
@@ -310,7 +319,7 @@ func (s *state) ledgerOf(p *paymentRecord) holdfast.Ledger {
 		details := s.detailsOf(s.orders.At(p.Order))
 		l.NetSales = details.RemainingMinor
 		l.RetainedFees = details.Kept.minor()
-		l.Exchanged = s.heldFrom(p.Order) - s.heldBy(s.orders.At(p.Order))
+		l.Exchanged = s.heldFrom(p.Order) - s.heldBy(s.orders.At(p.Order)) - s.voucherFundsOf(s.orders.At(p.Order), &details)
 	}
 	return l
 }

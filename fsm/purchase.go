@@ -28,9 +28,8 @@ type purchaseRecord struct {
 	Pending  pendingSlot                   // the change that is still a hold; 0: none
 	FeeOrder orderSlot                     // the order that carries the fee per order: see passesOrderFee
 
-	Credits  container.Chain[creditRecord]
-	Payments container.Chain[manualPayment] // for those at the provider, see orderRecord.Payment
-	Refunds  container.Chain[refundRecord]
+	Credits container.Chain[creditRecord]
+	Refunds container.Chain[refundRecord]
 
 	Notes container.Chain[noteRecord]
 

@@ -162,7 +162,9 @@ func takeFunds(funds []fund, minor int64, isPaidOut bool) (taken []fund) {
 	return taken
 }
 
-// areOnline reports whether the provider can refund all the funds.
+// areOnline reports whether all the funds can go back without staff: through the provider, or as vouchers.
 func (s *state) areOnline(funds []fund) bool {
-	return !slices.ContainsFunc(funds, func(f fund) bool { return s.paymentOf(f.payer) == 0 })
+	return !slices.ContainsFunc(funds, func(f fund) bool {
+		return s.paymentOf(f.payer) == 0 && s.orders.At(f.payer).Kind != holdfast.SoldByVoucher
+	})
 }

@@ -113,8 +113,8 @@ func TestADamagedPurchaseIsNoticed(t *testing.T) {
 		"a foreign credit":    func(s *state, p *purchaseRecord) { s.credits.Edit(p.Credits, anyRecord).Order = foreign },
 		"a missing payer":     func(s *state, p *purchaseRecord) { s.refunds.Edit(p.Refunds, anyRecord).Payer = 0 },
 		"a missing effect":    func(s *state, p *purchaseRecord) { s.refunds.Edit(p.Refunds, anyRecord).Effect = missing },
-		"a foreign payment": func(s *state, p *purchaseRecord) {
-			s.manualPayments.Append(&p.Payments, manualPayment{Order: foreign, Method: holdfast.InCash})
+		"a correction of no payment": func(s *state, p *purchaseRecord) {
+			s.orderPayments.Append(&s.storeDetails(p.First).Payments, orderPayment{Corrects: 9, Method: holdfast.InCash})
 		},
 	} {
 		if _, err := damaged(change); err == nil {

@@ -71,7 +71,7 @@ func (s *state) putOrderInto(p *openProblems, order orderSlot) {
 		if p.invoices == nil {
 			p.invoices = map[orderSlot]int64{}
 		}
-		p.invoices[order] = s.detailsOf(o).InvoiceDueMs
+		p.invoices[order] = s.invoiceOf(new(s.detailsOf(o))).DeadlineMs
 	}
 }
 

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
@@ -13,7 +15,7 @@ func answerPayables(sv *StateView, c *query.Call, q query.PayablesRequest, send 
 		for slot, o := range s.ordersOf(sv.event(c.Event)) {
 			isAsked := s.orderID(slot) == q.Order
 			if q.Order == (holdfast.OrderID{}) {
-				isAsked = s.detailsOf(o).Invoiced || len(s.manualPayments.Values(s.purchaseOf(o).Payments)) > 0
+				isAsked = s.isInvoiced(new(s.detailsOf(o))) || s.hasManualPayments(o)
 			}
 			if isAsked && !yield(s.payableOf(slot)) {
 				return
@@ -22,6 +24,14 @@ func answerPayables(sv *StateView, c *query.Call, q query.PayablesRequest, send 
 	}
 	size := func(p query.Payable) int { return 1<<10 + len(p.Person) + 256*(len(p.Payments)+len(p.Refunds)) }
 	return query.InPages(payables, 512<<10, size, send)
+}
+
+// hasManualPayments reports whether staff have recorded a payment for any order of an order's purchase.
+func (s *state) hasManualPayments(o *orderRecord) bool {
+	if s.purchaseOf(o).Changes == 0 {
+		return len(s.manualPaymentsOf(o)) > 0
+	}
+	return slices.ContainsFunc(s.ordersOfPurchase(o), func(order orderSlot) bool { return len(s.manualPaymentsOf(s.orders.At(order))) > 0 })
 }
 
 func (s *state) payableOf(slot orderSlot) query.Payable {
@@ -35,7 +45,7 @@ func (s *state) payableOf(slot orderSlot) query.Payable {
 	if o.Purchase != 0 {
 		p.Buyer = s.orderID(s.purchaseOf(o).First).Hold()
 	}
-	if details.Invoiced {
+	if s.isInvoiced(&details) {
 		p.Reference = e.receiptNumber(o.Receipt)
 	}
 	if first := e.letterheadFor(o.Receipt).Seller.PayTo; first != p.PayTo {

@@ -240,7 +240,7 @@ func (s *state) orderView(slot orderSlot) holdfast.Order {
 	}
 	v.Balance = s.balanceOf(o, &details, v.Refunds)
 	v.Status = s.statusOf(o, &details, &v.Balance)
-	v.InvoiceOpen = details.Invoiced && v.Balance.DueMinor > 0
+	v.InvoiceOpen = s.isInvoiced(&details) && v.Balance.DueMinor > 0
 	s.addActionsToView(slot, &details, &v)
 	v.ReturnUntil = holdfast.WallTime(s.returnUntilMs(e, slot))
 	if o.Payment != 0 {
@@ -469,7 +469,7 @@ func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf 
 		revenue.add(earned)
 		fees.add(earned.divide(order.Entries, func(a holdfast.Amounts) int64 { return a.FeesMinor }))
 		tax.add(earned.divide(order.Entries, holdfast.Amounts.Tax))
-		if p := s.paymentAtSale(o, new(s.detailsOf(o))); p.Method == holdfast.External && o.Kind == holdfast.SoldByPayment {
+		if p := s.providerPaymentOf(o, new(s.detailsOf(o))); p.Method == holdfast.External {
 			outside += p.AmountMinor // online, but with the provider of another shop
 		}
 	}

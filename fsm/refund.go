@@ -238,8 +238,13 @@ func (m *Machine) deductFromPayment(payment paymentSlot, kind holdfast.LedgerEnt
 	s := &m.state
 	payer := s.payments.At(payment).Order
 	rest := amount
+	var beyond int64 // what the orders have of vouchers is not the provider's to take
 	if payer != 0 {
-		own := min(rest, s.ownFundOf(s.orders.At(payer), new(s.detailsOf(s.orders.At(payer)))))
+		o := s.orders.At(payer)
+		details := s.detailsOf(o)
+		beyond = max(amount-(s.ownFundOf(o, &details)+s.heldFrom(payer)-s.voucherFundsOf(o, &details)), 0)
+		rest -= beyond
+		own := min(rest, s.ownFundOf(o, &details))
 		d.own = m.lowerValue(payer, kind, own, amount, endsTickets)
 		rest -= own
 	}
@@ -250,6 +255,7 @@ func (m *Machine) deductFromPayment(payment paymentSlot, kind holdfast.LedgerEnt
 			rest -= minor
 		}
 	}
+	rest += beyond
 	unsent := m.takeRefunds(payment, s.providerRefunds(payment, refundDue), rest)
 	m.setRefundState(payment, unsent, refundOffset, 0)
 	m.editPayment(payment).ChargebackLoss += rest - sumOfRefunds(unsent)

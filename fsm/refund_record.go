@@ -13,7 +13,7 @@ import (
 // This file stores refunds, and follows their money until the buyer has it. refund.go decides their amounts.
 //
 //	due ──▶ sent ──▶ paid        through the provider; a sent refund is pending, at the bank or failed, as its effect is
-//	due ──▶ paid                 paid out by staff, as a failed one can be too
+//	due ──▶ paid                 paid out by staff, as a failed one can be too; or by voucher, at once
 //	paid ──▶ sent                the buyer's bank has returned it, so it has failed after all
 //	due, sent, paid ──▶ offset   a chargeback has returned the money instead; due again if that is reversed
 //	offset ──▶ paid              see allocateExcessRefunds
@@ -73,7 +73,8 @@ func newReference(text string) (r reference) {
 
 func (r *reference) String() string { return string(r.Bytes[:r.Length]) }
 
-func (r *refundRecord) isPaidOut() bool { return r.Stage == refundPaid && r.Method.IsManual() }
+// isPaidOut reports whether the buyer has got the refund in another way than from the provider.
+func (r *refundRecord) isPaidOut() bool { return r.Stage == refundPaid && r.Method != holdfast.Online }
 
 func (r *refundRecord) waitsForStaff() bool {
 	return r.Stage == refundDue && r.Method != holdfast.Online
@@ -91,7 +92,7 @@ func (s *state) refundsFrom(p *paymentRecord) []refundRecord {
 		return s.refunds.Values(p.Refunds)
 	}
 	all := s.refunds.Values(s.purchaseOf(s.orders.At(p.Order)).Refunds)
-	all = slices.DeleteFunc(all, func(r refundRecord) bool { return r.Payer != p.Order || r.IsSurplus })
+	all = slices.DeleteFunc(all, func(r refundRecord) bool { return r.Payer != p.Order || r.Payment != 0 })
 	// A part that takeRefunds has split off is as old as its whole.
 	slices.SortStableFunc(all, func(a, b refundRecord) int { return cmp.Compare(a.GrantedMs, b.GrantedMs) })
 	return all
@@ -204,12 +205,15 @@ func (m *Machine) markRefundPaid(payment paymentSlot, r *refundRecord) {
 	r.Stage = refundPaid
 	r.Effect = 0
 	r.PaidMs = m.state.wallMs
-	if r.Method.IsManual() {
+	if r.isPaidOut() {
 		e := m.cashReportOf(payment, r.Order)
 		r.Cashier = m.state.cashierNumber(e, m.author)
 		m.state.indexReclassification(&m.state.orderIndex, e, r.Order, r.reclassification())
 	}
 	m.storeRefund(payment, r)
+	if r.Method == holdfast.ByVoucher {
+		m.enqueueCredit(r)
+	}
 }
 
 // announceRefund records a change of a refund for its order.

@@ -87,6 +87,9 @@ func Restore(cfg Config, r io.Reader) (_ *Machine, err error) {
 	if err == nil {
 		err = m.convertFrom(format)
 	}
+	if err == nil {
+		err = m.state.validatePaymentNumbers()
+	}
 	if err != nil {
 		return nil, inconsistent(err)
 	}

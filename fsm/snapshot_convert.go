@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/internal/format10"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/wire"
 )
 
 // This file has all that a shard knows of the data of earlier releases. Snapshots, cold files and migrating events are
@@ -46,7 +47,38 @@ func (m *Machine) convertFrom(format uint32) error {
 	return m.convertExports()
 }
 
-// storeIssuedAmounts stores what format 10 computed anew for each reader of a receipt.
+// readInvoicedFlag reads the flag that format 10 has in place of an expected payment.
+func (s *state) readInvoicedFlag(c *wire.Codec, n wire.Number, details *orderDetails) {
+	var isInvoiced bool
+	c.Bool(n, &isInvoiced)
+	if isInvoiced {
+		s.expectPayment(details)
+	}
+}
+
+// readPaymentsOfPurchase gives each order its later payments, which format 10 stores with the purchase.
+func (s *state) readPaymentsOfPurchase(c *wire.Codec, n wire.Number) {
+	for c.At(n) {
+		c.Element(n, func() {
+			var p orderPayment
+			var order orderSlot
+			wire.Int(c, 1, &p.AtMs)
+			wire.Int(c, 2, &p.AmountMinor)
+			wire.Uint(c, 3, &order)
+			wire.Uint(c, 4, &p.Cashier)
+			wire.Uint(c, 5, &p.Corrects)
+			wire.Uint(c, 6, &p.Method)
+			c.Short(7, p.Reference.Bytes[:], &p.Reference.Length)
+			if !s.orders.Has(order) || !s.holds.Has(s.orders.At(order).Hold) || !p.Method.IsManual() {
+				c.Fail("a payment by the method %d for the order in slot %d", p.Method, order)
+				return
+			}
+			s.orderPayments.Append(&s.storeDetails(order).Payments, p)
+		})
+	}
+}
+
+// storeIssuedAmounts stores what format 10 computed anew for each reader: the payment of a sale, and the amounts of receipts.
 func (s *state) storeIssuedAmounts() {
 	for slot := range s.orders.All() {
 		s.issueSale(slot)

@@ -5,7 +5,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/wire"
 )
 
-// This file encodes refunds and manual payments for snapshots. Each list is written with its purchase or payment.
+// This file encodes refunds and the payments of orders for snapshots.
 
 func (r *refundRecord) fields(c *wire.Codec) {
 	wire.Uint(c, 1, &r.Order)
@@ -27,15 +27,14 @@ func (r *refundRecord) fields(c *wire.Codec) {
 	if r.GrantedAs >= holdfast.TenderCount {
 		c.Fail("a refund with the unknown tender %d", r.GrantedAs)
 	}
-	if r.Method == 0 || r.Method > holdfast.External || r.Stage == 0 || r.Stage > refundVoid || r.AmountMinor <= 0 {
+	if r.Method == 0 || r.Method > holdfast.ByVoucher || r.Stage == 0 || r.Stage > refundVoid || r.AmountMinor <= 0 {
 		c.Fail("a refund of %d by the method %d in the stage %d", r.AmountMinor, r.Method, r.Stage)
 	}
 }
 
-func (p *manualPayment) fields(c *wire.Codec) {
+func (p *orderPayment) fields(c *wire.Codec) {
 	wire.Int(c, 1, &p.AtMs)
 	wire.Int(c, 2, &p.AmountMinor)
-	wire.Uint(c, 3, &p.Order)
 	wire.Uint(c, 4, &p.Cashier)
 	wire.Uint(c, 5, &p.Corrects)
 	wire.Uint(c, 6, &p.Method)
@@ -44,8 +43,14 @@ func (p *manualPayment) fields(c *wire.Codec) {
 	c.Bool(9, &p.IsReturnedRefund)
 	c.Fixed(10, p.BankEntry[:])
 	wire.Int(c, 11, &p.BookedMs)
-	if !p.Method.IsManual() {
-		c.Fail("a manual payment by the method %d", p.Method)
+	c.Bool(12, &p.IsAtSale)
+	c.Bool(13, &p.IsExpected)
+	wire.Int(c, 14, &p.DeadlineMs)
+	c.Fixed(15, p.Voucher.Order[:])
+	wire.Uint(c, 16, &p.Voucher.Number)
+	c.Fixed(17, p.VoucherUse[:])
+	if !p.Method.IsManual() && (!p.IsAtSale || p.Method != holdfast.External && p.Method != holdfast.ByVoucher) {
+		c.Fail("a payment by the method %d", p.Method)
 	}
 }
 

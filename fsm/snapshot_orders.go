@@ -127,12 +127,13 @@ func (s *state) detailsFields(d *orderDetails, c *wire.Codec) {
 	d.ForResale.field(c, 9)
 	d.Exchanged.field(c, 10)
 	c.Fixed(11, d.Promo[:])
-	c.Bool(12, &d.Invoiced)
+	s.readInvoicedFlag(c, 12, d)
 	wire.Records(c, 13, s.entriesOf(d), s.entryFields, func(x entryRecord) { s.appendEntry(d, x) })
 	wire.Records(c, 14, s.transfersOf(d), (*transferRecord).fields, func(x transferRecord) { s.appendTransfer(d, x) })
 	wire.Records(c, 15, s.historyOf(d), (*historyRecord).fields, func(x historyRecord) { s.appendHistory(d, x) })
-	wire.Int(c, 16, &d.InvoiceDueMs)
 	wire.Int(c, 17, &d.UnassignedMinor)
+	container.ChainField(c, 18, &s.orderPayments, &d.Payments, (*orderPayment).fields)
+	container.ChainField(c, 19, &s.voucherCharges, &d.Charges, (*voucherCharge).fields)
 }
 
 func (s *state) entryFields(x *entryRecord, c *wire.Codec) {

@@ -62,7 +62,7 @@ func (s *state) purchaseFields(p *purchaseRecord, c *wire.Codec) {
 	container.ChainField(c, 11, &s.cards, &p.OtherCards, func(card *holdfast.Trait, c *wire.Codec) { traitField(c, 1, card) })
 	container.ChainField(c, 12, &s.changes, &p.Changes, (*changeRecord).fields)
 	container.ChainField(c, 13, &s.credits, &p.Credits, (*creditRecord).fields)
-	container.ChainField(c, 14, &s.manualPayments, &p.Payments, (*manualPayment).fields)
+	s.readPaymentsOfPurchase(c, 14)
 	container.ChainField(c, 15, &s.refunds, &p.Refunds, (*refundRecord).fields)
 	container.ChainField(c, 16, &s.notes, &p.Notes, (*noteRecord).fields)
 }
@@ -166,7 +166,7 @@ func (s *state) hasSeatForEachTicket(c *pendingChange) bool {
 	return int(slices.Max(c.InPlace.Types[:])) < e.spec.PriceTypes() && int(e.ticketCount(h)) == len(ending.without(inPlace).numbers())
 }
 
-// validateMoney checks the cards, credits, payments and refunds of a purchase whose changes are valid.
+// validateMoney checks the cards, credits and refunds of a purchase whose changes are valid.
 func (s *state) validateMoney(slot purchaseSlot) error {
 	p := s.purchases.At(slot)
 	id := s.orderID(p.First)
@@ -182,16 +182,28 @@ func (s *state) validateMoney(slot purchaseSlot) error {
 			return fmt.Errorf("invalid credit of %s: %+v", id, *c)
 		}
 	}
-	for paid := range s.manualPayments.Backward(p.Payments) {
-		if !s.isInPurchase(slot, paid.Order, noTickets) || !s.correctsOnlyEarlierPayments(s.orders.At(paid.Order)) {
-			return fmt.Errorf("invalid payments of %s, for the order in slot %d", id, paid.Order)
-		}
-	}
 	for r := range s.refunds.Backward(p.Refunds) {
 		hasOrders := s.isInPurchase(slot, r.Order, r.Tickets) && s.isInPurchase(slot, r.Payer, noTickets)
 		needsPayment := r.Stage == refundDue && r.Method == holdfast.Online
-		if !hasOrders || needsPayment && s.paymentOf(r.Payer) == 0 || !s.hasValidEffect(r) || !s.namesValidPayment(r) {
+		if !hasOrders || needsPayment && s.paymentOf(r.Payer) == 0 || !s.hasValidEffect(r) {
 			return fmt.Errorf("invalid refund of %s: %+v", id, *r)
+		}
+	}
+	return nil
+}
+
+// validatePaymentNumbers checks the numbers by which corrections and refunds name payments. Purchases must be valid, and converted.
+func (s *state) validatePaymentNumbers() error {
+	for _, o := range s.orders.All() {
+		if s.detailsOf(o).Payments != 0 && !s.correctsOnlyEarlierPayments(o) {
+			return fmt.Errorf("invalid payments of %s", s.idOf(o))
+		}
+	}
+	for _, p := range s.purchases.All() {
+		for r := range s.refunds.Backward(p.Refunds) {
+			if !s.namesValidPayment(r) {
+				return fmt.Errorf("invalid refund of %s: %+v", s.orderID(p.First), *r)
+			}
 		}
 	}
 	return nil

@@ -102,6 +102,7 @@ func (s *state) paymentFields(p *paymentRecord, c *wire.Codec) {
 	c.Bool(25, &p.CountsPromo)
 	c.Short(26, p.Ref[:], &p.RefBytes)
 	container.ChainField(c, 27, &s.refunds, &p.Refunds, (*refundRecord).fields)
+	wire.Int(c, 28, &p.VoucherMinor)
 }
 
 func (d *disputeRecord) fields(c *wire.Codec) {
@@ -200,7 +201,8 @@ func (s *state) validatePayments() error {
 			x.State > holdfast.EffectAwaitsServer ||
 			x.State == holdfast.EffectAwaitsServer && x.Kind != holdfast.EffectReceipt ||
 			x.Kind < holdfast.EffectCheckStatus ||
-			x.Kind > holdfast.EffectNotify ||
+			x.Kind > holdfast.EffectCredit ||
+			x.Kind == holdfast.EffectVoucher && s.events[x.Event].findVoucherUse(x.Subject.id) < 0 ||
 			(x.Kind <= holdfast.EffectRefund) != (x.Payment != 0) ||
 			!s.hasItsMessage(x) ||
 			x.NotBefore > math.MaxUint64/2 {

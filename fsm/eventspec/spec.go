@@ -58,7 +58,8 @@ type Spec struct {
 	// Whether buyers can exchange their tickets themselves. Staff always can.
 	Exchanges Handover `cbor:"33,keyasint,omitzero"`
 	// CodesHoursBefore, if not 0, withholds the tickets' codes from their holders until this many hours before the start.
-	CodesHoursBefore uint16 `cbor:"32,keyasint,omitzero"`
+	CodesHoursBefore uint16   `cbor:"32,keyasint,omitzero"`
+	Vouchers         Vouchers `cbor:"64,keyasint,omitzero"`
 	// Days are those of a festival, in order. Entrances are the names of its doors. Tiers refer to both by position.
 	Days      []Day    `cbor:"46,keyasint,omitempty"`
 	Entrances []string `cbor:"47,keyasint,omitempty"`

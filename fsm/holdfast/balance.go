@@ -76,9 +76,11 @@ const (
 	Online         PaymentMethod = 4 // through the event's payment provider
 	// External: the sale only said that the order is paid, as that of a shop with its own provider does.
 	External PaymentMethod = 5
+	// ByVoucher: a gift voucher or credit. A refund by it is a new voucher.
+	ByVoucher PaymentMethod = 6
 )
 
-var paymentMethodNames = []string{"", "cash", "card", "transfer", "online", "external"}
+var paymentMethodNames = []string{"", "cash", "card", "transfer", "online", "external", "voucher"}
 
 func (m PaymentMethod) String() string {
 	return enumName(paymentMethodNames, "payment_method_", uint8(m))
@@ -122,6 +124,9 @@ type OrderPayment struct {
 	// Only a payment from a bank statement has these. BookedOn is the bank's date, at midnight UTC.
 	BankEntry BankEntryID `cbor:",omitzero"`
 	BookedOn  time.Time   `cbor:",omitzero"`
+	// Only a payment by voucher has these.
+	Voucher    TicketID     `cbor:",omitzero"`
+	VoucherUse VoucherUseID `cbor:",omitzero"`
 }
 
 // BankEntryID identifies an entry of a bank statement, in every file that has it. It says nothing of the payer.

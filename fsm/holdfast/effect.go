@@ -24,6 +24,9 @@ type Effect struct {
 	Transfer TransferID `cbor:",omitzero"`
 	// BallotEntry is set if an email goes to the entrant of a ballot.
 	BallotEntry BallotEntryID `cbor:",omitzero"`
+	// Voucher and VoucherUse are set in an EffectVoucher, whose Amount was spent. An EffectCredit has Order, Refund and Amount.
+	Voucher    TicketID     `cbor:",omitzero"`
+	VoucherUse VoucherUseID `cbor:",omitzero"`
 	// Subject and Text are the organizer's own words in a leased email. That of a postponement or a cancellation may have
 	// a Text. That of NotificationBanned says how to appeal.
 	Subject string `cbor:",omitzero"`

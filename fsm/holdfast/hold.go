@@ -94,16 +94,18 @@ type Quote struct {
 	ClusterIdentity
 	// Tickets and OrderFee add up to Total, and so do LineItems. For an unpaid order, Tickets has those that are not
 	// refunded, and Total is less than their sum if the order was given credit. So it is for an exchange.
-	Tickets       []Ticket
-	OrderFee      Amounts `cbor:",omitzero"`
-	LineItems     []LineItem
-	Total         Money
-	Refused       Outcome       // why BeginPayment would be refused, or 0
-	Attempt       Attempt       // the hold's current payment attempt; 0 if none
-	Mode          PaymentMode   // test or live; 0 if the event uses no payment provider
-	Account       string        // the provider account that must receive the payment
-	CaptureMethod CaptureMethod // capture method of the current attempt, or 0
-	LogPosition   LogPosition   `cbor:"-"`
+	Tickets   []Ticket
+	OrderFee  Amounts `cbor:",omitzero"`
+	LineItems []LineItem
+	Total     Money
+	// Vouchers pay a part of the bill, and Total is the rest. A payment of that must have CaptureAutomatic.
+	Vouchers      []AppliedVoucher `cbor:",omitempty"`
+	Refused       Outcome          // why BeginPayment would be refused, or 0
+	Attempt       Attempt          // the hold's current payment attempt; 0 if none
+	Mode          PaymentMode      // test or live; 0 if the event uses no payment provider
+	Account       string           // the provider account that must receive the payment
+	CaptureMethod CaptureMethod    // capture method of the current attempt, or 0
+	LogPosition   LogPosition      `cbor:"-"`
 }
 
 // Code is an access code, with its terms and usage count. The cluster stores only the hash of the code.

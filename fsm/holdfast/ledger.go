@@ -15,7 +15,8 @@ type Ledger struct {
 	Refunded       int64 `cbor:",omitzero"`
 	ChargedBack    int64 `cbor:",omitzero"`
 	ChargebackLoss int64 `cbor:",omitzero"` // the organizer's loss when chargebacks exceed what is left of the payment
-	// Exchanged is what linked orders still have of the payment, less what its own order has of other payments.
+	// Exchanged is what linked orders still have of the payment, less what its own order has of other payments, such as
+	// vouchers.
 	Exchanged     int64 `cbor:",omitzero"`
 	Unpaid        int64 `cbor:",omitzero"` // value of orders whose capture failed; not part of the equation
 	PaidElsewhere int64 `cbor:",omitzero"` // value of orders not paid through the provider, such as invoiced ones

@@ -92,22 +92,35 @@ const (
 	SoldWithoutCharge SaleKind = 2 // the total is 0: no payment
 	SoldByInvoice     SaleKind = 3 // the organizer collects the money, or has done so outside the shop
 	SoldForCash       SaleKind = 4
-	SoldByCard        SaleKind = 5 // on the venue's own terminal
-	SoldComplimentary SaleKind = 6 // given away: the whole price is booked as a discount
-	SoldByExchange    SaleKind = 7 // the tickets that it replaces have paid for all of it; Sell refuses it
-	SoldElsewhere     SaleKind = 8 // imported from another seller, who has its money; Sell refuses it
-	SoldByTransfer    SaleKind = 9 // the money of a bank transfer at the checkout has made it; Sell refuses it
+	SoldByCard        SaleKind = 5  // on the venue's own terminal
+	SoldComplimentary SaleKind = 6  // given away: the whole price is booked as a discount
+	SoldByExchange    SaleKind = 7  // the tickets that it replaces have paid for all of it; Sell refuses it
+	SoldElsewhere     SaleKind = 8  // imported from another seller, who has its money; Sell refuses it
+	SoldByTransfer    SaleKind = 9  // the money of a bank transfer at the checkout has made it; Sell refuses it
+	SoldByVoucher     SaleKind = 10 // vouchers have paid for all of it; Sell gives it in place of SoldWithoutCharge
 )
 
-var saleKindNames = []string{"", "payment", "free", "invoice", "cash", "card", "complimentary", "exchange", "import", "transfer"}
+var saleKindNames = []string{"", "payment", "free", "invoice", "cash", "card", "complimentary", "exchange", "import", "transfer",
+	"voucher"}
 
 func (k SaleKind) String() string { return enumName(saleKindNames, "sale_kind_", uint8(k)) }
 
 // Valid reports whether k is one of the constants.
-func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldByTransfer }
+func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldByVoucher }
 
 // ByStaff reports whether only staff can sell in this way. The payment provider has no part in such a sale.
 func (k SaleKind) ByStaff() bool { return k >= SoldByInvoice && k <= SoldComplimentary }
+
+// Method returns the method of the money that staff take in a sale of this kind.
+func (k SaleKind) Method() PaymentMethod {
+	switch k {
+	case SoldForCash:
+		return InCash
+	case SoldByCard:
+		return ByCard
+	}
+	return External
+}
 
 // ParseStaffSaleKind reads the name of a payment method with which staff can sell. Its error is of kind Invalid, for the field "by".
 func ParseStaffSaleKind(name string) (SaleKind, error) {

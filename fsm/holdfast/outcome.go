@@ -363,6 +363,13 @@ const (
 	// MailboxHasTransfer: the mailbox has an unpaid bank transfer for the show.
 	MailboxHasTransfer Outcome = 245
 
+	// VoucherNotAccepted: vouchers cannot pay for a voucher or a change, or beside a card that is captured later.
+	VoucherNotAccepted Outcome = 114
+	// VoucherLimit: the hold has VouchersPerHoldMax vouchers, or the event VoucherUsesMax.
+	VoucherLimit Outcome = 115
+	// VoucherUnusable: the voucher is unknown, is not valid for this event or now, or lacks the amount.
+	VoucherUnusable Outcome = 116
+
 	// SeatTaken: the command cannot block or unblock a seat, or reseat an order to it, because the seat is held or sold.
 	// The result names the seat.
 	SeatTaken Outcome = 60
@@ -387,7 +394,8 @@ func Outcomes() []Outcome {
 		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, SeatOrphaned,
 		AddOnUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit, TierLimit, NetworkAtLimit,
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
-		AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
+		AttemptOver, AttemptsExhausted, AmountTooSmall, VoucherNotAccepted, VoucherLimit, VoucherUnusable,
+		PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
 		PaymentInUse, InvoiceRefused, BuyerBanned, MailboxHasEntry, MailboxOverLimit, CardOverLimit, MailboxHasTransfer, DecisionsFull,
 		OrderUnknown, InvoiceNotOpen, PaymentFixed, RefundUnknown, OrderNotPaid, OrderDisputed, DisputesFull,
 		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutEmail, AccountDisconnected, RefundPending,
@@ -708,6 +716,9 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"a new seat is valid on different days from the old one; nothing was changed: exchange the ticket instead"},
 	HoldHasPaymentLink: {"hold_has_payment_link",
 		"these seats are held for a payment link; nothing was changed: pay through the link, or have the box office cancel it"},
+	VoucherNotAccepted: {"voucher_not_accepted", "a voucher cannot pay for this; nothing was charged: pay in another way"},
+	VoucherLimit:       {"voucher_limit", "no more vouchers can be added now; nothing was charged: pay the rest in another way"},
+	VoucherUnusable:    {"voucher_unusable", "this voucher cannot be used; nothing was charged: check its code and its balance"},
 	HoldAwaitsTransfer: {"hold_awaits_transfer",
 		"these seats are held for a bank transfer; nothing was changed: pay it, or withdraw it"},
 	BankTransferUnavailable: {"bank_transfer_unavailable",

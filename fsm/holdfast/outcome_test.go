@@ -109,6 +109,9 @@ const pinnedOutcomes = `
 91 attempt_over
 92 attempts_exhausted
 93 amount_too_small
+114 voucher_not_accepted
+115 voucher_limit
+116 voucher_unusable
 94 promo_unknown
 95 promo_used_up
 96 payment_account_mismatch

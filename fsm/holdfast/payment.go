@@ -58,11 +58,16 @@ const (
 	EffectRefund      EffectKind = 4 // refund a payment, wholly or in part
 	EffectReceipt     EffectKind = 5 // email the buyer
 	EffectNotify      EffectKind = 6 // call the organizer's webhook
+	EffectVoucher     EffectKind = 7 // tell the voucher shop what a use of a voucher has spent
+	EffectCredit      EffectKind = 8 // issue the new voucher of a refund
 )
 
-var effectKindNames = []string{"", "check_status", "capture", "void", "refund", "receipt", "notify"}
+var effectKindNames = []string{"", "check_status", "capture", "void", "refund", "receipt", "notify", "voucher", "credit"}
 
 func (k EffectKind) String() string { return enumName(effectKindNames, "effect_kind_", uint8(k)) }
+
+// IsOfVoucher reports whether the effect changes a voucher shop. It is tried until it succeeds.
+func (k EffectKind) IsOfVoucher() bool { return k == EffectVoucher || k == EffectCredit }
 
 // EffectState says whether a background task (an effect), such as a refund, is still being retried.
 type EffectState uint8

@@ -17,11 +17,12 @@ const (
 	// TenderExchange has the value that goes from old tickets to new ones. Its sum over the dates of a show is 0.
 	TenderExchange  Tender = 5
 	TenderRefundDue Tender = 6 // refunds until staff pay them out
+	TenderVoucher   Tender = 7 // gift vouchers and credit
 
-	TenderCount = 7
+	TenderCount = 8
 )
 
-var tenderNames = []string{"payment", "cash", "card", "transfer", "invoice", "exchange", "refund_due"}
+var tenderNames = []string{"payment", "cash", "card", "transfer", "invoice", "exchange", "refund_due", "voucher"}
 
 func (t Tender) String() string { return enumName(tenderNames, "tender_", uint8(t)) }
 
@@ -34,6 +35,8 @@ func (m PaymentMethod) Tender() Tender {
 		return TenderCard
 	case ByBankTransfer:
 		return TenderTransfer
+	case ByVoucher:
+		return TenderVoucher
 	}
 	return TenderOnline
 }

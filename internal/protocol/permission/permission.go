@@ -7,6 +7,7 @@
 package permission
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -174,7 +175,7 @@ func CheckBatch(
 			}
 		}
 		if caller.User.Role != holdfast.NoRole {
-			if err := checkOrganization(caller, d, cmd, organizationOf); err != nil {
+			if err := cmp.Or(checkCharge(caller, d, cmd), checkOrganization(caller, d, cmd, organizationOf)); err != nil {
 				return err
 			}
 		}
@@ -196,6 +197,18 @@ func checkSale(caller Caller, kind holdfast.SaleKind) error {
 		return denied(caller, "sell by "+kind.String())
 	}
 	return nil
+}
+
+// checkCharge keeps a user from settling the charge of a voucher, which would give it back what it has spent.
+func checkCharge(caller Caller, d *command.Decoder, cmd []byte) error {
+	if command.KindOf(cmd) != command.KindFor[command.ChargeVoucher]() {
+		return nil
+	}
+	c, err := d.Decode(cmd)
+	if err == nil && c.(*command.ChargeVoucher).Settle {
+		return denied(caller, "settle the charge of a voucher")
+	}
+	return err
 }
 
 // checkOrganization returns an error if a user's command changes something that belongs to another organization.

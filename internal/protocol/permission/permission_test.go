@@ -54,11 +54,26 @@ func bare(kind command.Kind) []byte {
 	return append(append(b, byte(kind)), make([]byte, 20)...)
 }
 
+func TestUsersReserveVouchersButDoNotSettleThem(t *testing.T) {
+	var d command.Decoder
+	cashier := Caller{User: holdfast.User{Organization: "acme", Role: holdfast.RoleBoxOffice}}
+	for _, c := range []struct {
+		settle    bool
+		owner     string
+		isAllowed bool
+	}{{false, "acme", true}, {true, "acme", false}, {false, "other", false}} {
+		batch := command.Append(nil, &command.ChargeVoucher{Header: command.Header{Event: 1}, Ticket: 1, Use: holdfast.VoucherUseID{1}, Settle: c.settle})
+		if err := CheckBatch(cashier, &d, batch, ownedBy(c.owner)); c.isAllowed != (err == nil) || err != nil && !errors.Is(err, holdfast.Denied) {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
 func TestBatchIsRefusedForOneForbiddenCommand(t *testing.T) {
 	var d command.Decoder
 	for _, row := range Commands() {
 		kind := kindNamed(t, row.Name)
-		if kind == command.KindSell || kind.ForDirectory() && kind.Roles()&role.AnyUser != 0 {
+		if kind == command.KindSell || kind == command.KindFor[command.ChargeVoucher]() || kind.ForDirectory() && kind.Roles()&role.AnyUser != 0 {
 			// Skip these kinds: their access check reads the command's body, and the test's commands have only a
 			// header.
 			continue
