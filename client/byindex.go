@@ -70,4 +70,6 @@ func (s *IndexSelections) AddWish(w IndexWish) {
 type SeatPriceType struct {
 	Seat holdfast.SeatIndex
 	Type holdfast.PriceTypeIndex
+	// Price is for a seat whose buyer chooses it: see PriceTypesRequest.Prices.
+	Price holdfast.ChosenPrice
 }

@@ -106,7 +106,10 @@ type PriceTypesRequest struct {
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
 	Types          map[holdfast.SeatIndex]string // the name of the price type for each seat that changes
-	ByIndex        []SeatPriceType               // instead of Types; it needs no read of the event
+	// Prices has what the buyer has chosen to pay for seats whose tier has a range, in minor units without fees and tax. Those
+	// seats get the first price type. A price outside the range is refused with holdfast.PriceOutOfRange.
+	Prices  map[holdfast.SeatIndex]int64
+	ByIndex []SeatPriceType // instead of Types and Prices; it needs no read of the event
 }
 
 // SetPriceTypes chooses price types, such as "child", for seats of an open hold. By default, a held seat has the
@@ -115,7 +118,7 @@ func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (hold
 	kind := command.KindFor[command.SetPriceTypes]()
 	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, kind, req.Buyer, req.Hold)
 	if len(req.ByIndex) > 0 {
-		if len(req.Types) > 0 {
+		if len(req.Types)+len(req.Prices) > 0 {
 			return holdfast.Hold{}, conn.WithOp("set price types", conn.Invalid("types", "give them by name or by index, not both"))
 		}
 		cmd := &command.SetPriceTypes{Header: head, Buyer: req.Buyer, Hold: req.Hold}
@@ -133,7 +136,14 @@ func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (hold
 			if err != nil {
 				return nil, err
 			}
-			cmd.Seats = append(cmd.Seats, command.SeatPriceType{Seat: seat, Type: priceType})
+			minor, isChosen := req.Prices[seat]
+			cmd.Seats = append(cmd.Seats, command.SeatPriceType{Seat: seat, Type: priceType,
+				Price: holdfast.ChosenPrice{IsSet: isChosen, AmountMinor: minor}})
+		}
+		for _, seat := range slices.Sorted(maps.Keys(req.Prices)) {
+			if _, hasType := req.Types[seat]; !hasType {
+				cmd.Seats = append(cmd.Seats, command.SeatPriceType{Seat: seat, Price: holdfast.ChoosePrice(new(req.Prices[seat]))})
+			}
 		}
 		return cmd, nil
 	})

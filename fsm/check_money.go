@@ -217,7 +217,7 @@ func (c *checker) checkPromos() {
 	}
 	for _, p := range c.state.payments.All() {
 		if p.Seats != 0 {
-			chunks += chunksFor(4 * int(p.SeatCount))
+			chunks += chunksFor(p.seatBytes())
 		}
 	}
 	c.require(chunks == c.state.chunks.Len(), RuleIndex,

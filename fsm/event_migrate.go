@@ -635,7 +635,7 @@ func (c *eventCopy) linkPayments() {
 		p.Effect = c.effects.Of(p.Effect)
 		p.Refunds = c.copyRefunds(p.Refunds)
 		if p.Seats != 0 {
-			p.Seats = putChunks(&c.to.chunks, readChunks(&c.from.chunks, p.Seats, 4*int(p.SeatCount), nil))
+			p.Seats = putChunks(&c.to.chunks, readChunks(&c.from.chunks, p.Seats, p.seatBytes(), nil))
 		}
 	}
 }

@@ -9,7 +9,8 @@ import (
 
 func init() { handleWithHold((*Machine).setPriceTypes) }
 
-// setPriceTypes changes the price type, such as "adult" or "child", of some seats in an open hold.
+// setPriceTypes changes the price type, such as "adult" or "child", of some seats in an open hold, or the price that their
+// buyer has chosen.
 func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -42,6 +43,11 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 	}
 	if outcome := m.checkPlan(e); outcome != holdfast.OK {
 		return outcome
+	}
+	for _, s := range c.Seats {
+		if s.Price.IsSet && !plan.choosePrice(e, slices.Index(plan.units, s.Seat), s.Price.AmountMinor) {
+			return holdfast.PriceOutOfRange
+		}
 	}
 
 	m.applyPlan(e, slot)

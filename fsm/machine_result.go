@@ -29,7 +29,7 @@ func (m *Machine) addHoldToResult(event holdfast.EventID, id holdfast.HoldID) {
 
 // addBillToResult adds the bill of a hold that is not sold, unless the event has only the prices of its tiers.
 func (m *Machine) addBillToResult(e *event, id holdfast.HoldID) {
-	if !e.paymentRules.Enabled() && len(e.spec.Prices.Types)+len(e.spec.Prices.Steps) == 0 {
+	if !e.paymentRules.Enabled() && len(e.spec.Prices.Types)+len(e.spec.Prices.Steps) == 0 && !e.spec.HasPriceRanges() {
 		return
 	}
 	slot, _ := m.findEventHold(e, id)

@@ -543,6 +543,7 @@ type paymentRecord struct {
 
 	Event       eventIndex
 	SeatCount   uint8 // number of units
+	HasPrices   bool  // the list in Seats ends with the prices of the units
 	State       holdfast.PaymentState
 	Capture     holdfast.CaptureMethod
 	Refusal     holdfast.Outcome                  // why the shard has voided it for its traits, or 0

@@ -83,7 +83,11 @@ func (m *Machine) planStaffHold(e *event, c *command.StaffHold) holdfast.Outcome
 	p.units = m.picker.Units
 	clear(p.types[:])
 	m.applyStaffTypes(e, c.Types, p.units[:e.units.TicketsAmong(p.units)], p.types[:])
-	return m.checkPlan(e)
+	outcome := m.checkPlan(e)
+	if outcome == holdfast.OK && c.Price.IsSet && !p.chooseEveryPrice(e, c.Price.AmountMinor) {
+		return holdfast.PriceOutOfRange
+	}
+	return outcome
 }
 
 // applyStaffTypes overwrites types, which has an element for each of the seats, with those that staff have chosen. If they have

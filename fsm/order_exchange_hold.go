@@ -96,7 +96,11 @@ func (m *Machine) planChoice(e *event, c *changeChoice, pick pickFunc) (changeRe
 	}
 	p.setUnits(e, units)
 	m.planTypesOfChange(e, c, &r)
-	return r, m.checkPlan(e)
+	if outcome := m.checkPlan(e); outcome != holdfast.OK {
+		return r, outcome
+	}
+	p.keepChosenPrices(e, search.from, search.moving)
+	return r, holdfast.OK
 }
 
 // beginPlanOfChoice finds the order, starts m.plan, and checks all that does not depend on the new seats.

@@ -231,25 +231,43 @@ func (m *Machine) isCurrentAttempt(p *paymentRecord) bool {
 		(h.State != holdfast.HoldSold || m.state.orders.At(h.Order).State == holdfast.OrderUnpaid)
 }
 
-// attemptSeats returns the seats that a payment attempt was for, and their price types.
-func (s *state) attemptSeats(p *paymentRecord) (units []holdfast.SeatIndex, types []holdfast.PriceTypeIndex) {
+// attemptSeats returns the seats that a payment attempt was for, their price types, and any pricesToChooseAgain.
+func (s *state) attemptSeats(p *paymentRecord) (units []holdfast.SeatIndex, types []holdfast.PriceTypeIndex, prices []int64) {
 	if p.Seats == 0 {
-		return nil, nil
+		return nil, nil, nil
 	}
-	for b := readChunks(&s.chunks, p.Seats, 4*int(p.SeatCount), nil); len(b) > 0; b = b[4:] {
+	b := readChunks(&s.chunks, p.Seats, p.seatBytes(), nil)
+	for range p.SeatCount {
 		word := binary.LittleEndian.Uint32(b)
 		units = append(units, holdfast.SeatIndex(word&0xFF_FFFF))
 		types = append(types, holdfast.PriceTypeIndex(word>>24))
+		b = b[4:]
 	}
-	return units, types
+	for ; len(b) > 0; b = b[8:] {
+		prices = append(prices, int64(binary.LittleEndian.Uint64(b)))
+	}
+	return units, types, prices
 }
 
-// encodeSeats packs units for putChunks, four bytes each: 24 bits for the unit and 8 for its price type.
-func (e *event) encodeSeats(units []holdfast.SeatIndex) (b []byte) {
+// encodeSeats packs units for putChunks, four bytes each: 24 bits for the unit and 8 for its price type. Any
+// pricesToChooseAgain follow, eight bytes each.
+func (e *event) encodeSeats(units []holdfast.SeatIndex) (b []byte, hasPrices bool) {
 	for _, u := range units {
 		b = binary.LittleEndian.AppendUint32(b, uint32(u)|uint32(e.units.PriceType(u))<<24)
 	}
-	return b
+	prices := e.pricesToChooseAgain(units)
+	for _, minor := range prices {
+		b = binary.LittleEndian.AppendUint64(b, uint64(minor))
+	}
+	return b, len(prices) > 0
+}
+
+// seatBytes returns the length of the list in Seats.
+func (p *paymentRecord) seatBytes() int {
+	if p.HasPrices {
+		return (4 + 8) * int(p.SeatCount)
+	}
+	return 4 * int(p.SeatCount)
 }
 
 // An order's fees, discounts and refunds are stored in an orderDetails record. To save memory, the record is omitted if

@@ -51,7 +51,8 @@ type bankTransfer struct {
 	Traits    holdfast.Traits           `cbor:"8,keyasint,omitzero"`
 	Units     []holdfast.SeatIndex      `cbor:"9,keyasint"`
 	Types     []holdfast.PriceTypeIndex `cbor:"10,keyasint"`
-	Tickets   uint32                    `cbor:"11,keyasint"` // the units that are no add-ons
+	Prices    []int64                   `cbor:"20,keyasint,omitempty"` // see pricesToChooseAgain
+	Tickets   uint32                    `cbor:"11,keyasint"`           // the units that are no add-ons
 
 	Parts []transferPart `cbor:"12,keyasint,omitempty"`
 }
@@ -122,6 +123,7 @@ func (m *Machine) beginBankTransfer(c *command.BeginBankTransfer) holdfast.Outco
 	for _, unit := range t.Units {
 		t.Types = append(t.Types, e.units.PriceType(unit))
 	}
+	t.Prices = e.pricesToChooseAgain(t.Units)
 	x := &expectedPayment{Hold: c.Hold, State: holdfast.PaymentLinkOpen, Discount: discount, Quote: quote, SentMs: m.state.wallMs,
 		Emails: 1, Recipient: slices.Clone(c.Person), Transfer: t}
 	if c.Promo != (holdfast.PromoCode{}) {

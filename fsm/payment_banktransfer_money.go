@@ -203,7 +203,7 @@ func (m *Machine) holdAgain(e *event, x *expectedPayment) holdSlot {
 	if len(x.Recipient) == 0 || !m.allowsLateSale(e, x.Hold) { // after an erasure the tickets could not reach the buyer
 		return 0
 	}
-	return m.holdForLateSale(e, x.Hold, gateRequest{buyer: t.Buyer, traits: t.Traits}, t.Units, t.Types, &x.Quote)
+	return m.holdForLateSale(e, x.Hold, gateRequest{buyer: t.Buyer, traits: t.Traits}, t.Units, t.Types, t.Prices, &x.Quote)
 }
 
 // sellByTransfer turns a hold into an order. Its parts and the last payment are at least its price.

@@ -249,7 +249,9 @@ func (m *Machine) beginAttempt(e *event, slot holdSlot, c *command.BeginPayment,
 	p.VoucherMinor = m.state.voucherPart(&h, quote.TotalMinor)
 	// A late payment changes no order, and its vouchers are released.
 	if p.Capture == holdfast.CaptureAutomatic && !m.isForChange(h.ID) && p.VoucherMinor == 0 {
-		p.Seats = putChunks(&m.state.chunks, e.encodeSeats(e.unitsOf(&h, nil)))
+		seats, hasPrices := e.encodeSeats(e.unitsOf(&h, nil))
+		p.Seats = putChunks(&m.state.chunks, seats)
+		p.HasPrices = hasPrices
 	}
 	payment := m.addPayment(p)
 	m.addPromoUse(payment)

@@ -132,8 +132,8 @@ func (m *Machine) sellFromLatePayment(payment paymentSlot) bool {
 		(promo == nil || !m.canUsePromo(e, promo, false)) {
 		return false
 	}
-	seats, types := m.state.attemptSeats(&p)
-	slot := m.holdForLateSale(e, p.Hold, gateRequest{buyer: p.Buyer, traits: p.Traits}, seats, types, &p.Quote)
+	seats, types, prices := m.state.attemptSeats(&p)
+	slot := m.holdForLateSale(e, p.Hold, gateRequest{buyer: p.Buyer, traits: p.Traits}, seats, types, prices, &p.Quote)
 	if slot == 0 {
 		return false
 	}
@@ -145,10 +145,16 @@ func (m *Machine) sellFromLatePayment(payment paymentSlot) bool {
 // holdForLateSale makes an ended hold anew, because only a hold can become an order. It returns 0 if the buyer of the request
 // could not have those units now for the quoted prices. The caller must sell the hold at once.
 func (m *Machine) holdForLateSale(e *event, id holdfast.HoldID, request gateRequest, units []holdfast.SeatIndex,
-	types []holdfast.PriceTypeIndex, quote *eventspec.Quote) holdSlot {
+	types []holdfast.PriceTypeIndex, prices []int64, quote *eventspec.Quote) holdSlot {
 	request.rules = rulesOfPath[pathLatePayment]
 	request.countsFor = request.traits[holdfast.Network]
-	if m.planAgain(e, request, units, types) != holdfast.OK || m.plan.amount != quote.SeatsMinor {
+	if m.planAgain(e, request, units, types) != holdfast.OK {
+		return 0
+	}
+	for i, minor := range prices {
+		m.plan.choosePrice(e, i, minor) // a unit that refuses keeps today's price
+	}
+	if m.plan.amount != quote.SeatsMinor {
 		return 0
 	}
 	var basket eventspec.Basket

@@ -103,6 +103,7 @@ func (s *state) paymentFields(p *paymentRecord, c *wire.Codec) {
 	c.Short(26, p.Ref[:], &p.RefBytes)
 	container.ChainField(c, 27, &s.refunds, &p.Refunds, (*refundRecord).fields)
 	wire.Int(c, 28, &p.VoucherMinor)
+	c.Bool(29, &p.HasPrices)
 }
 
 func (d *disputeRecord) fields(c *wire.Codec) {
@@ -189,7 +190,7 @@ func (s *state) validatePayments() error {
 		}
 		n, ok := s.validChunks(p.Seats)
 		chunks += n
-		if !ok || p.Seats != 0 && n != chunksFor(4*int(p.SeatCount)) || !s.unitsExist(p) {
+		if !ok || p.Seats != 0 && n != chunksFor(p.seatBytes()) || !s.unitsExist(p) {
 			return fmt.Errorf("the payment in slot %d has no units", slot)
 		}
 	}
@@ -259,7 +260,7 @@ func (s *state) validChunks(first chunkSlot) (n int, ok bool) {
 // unitsExist reports whether all seats and price types that a payment refers to exist in its event.
 func (s *state) unitsExist(p *paymentRecord) bool {
 	e := s.events[p.Event]
-	units, types := s.attemptSeats(p)
+	units, types, _ := s.attemptSeats(p)
 	for i, u := range units {
 		if int(u) >= e.units.Len() || int(types[i]) >= e.spec.PriceTypes() {
 			return false

@@ -197,6 +197,10 @@ type Tier struct {
 	Price Price `yaml:"price,omitempty" or:"price_minor" example:"49.00"`
 	// The price in the smallest unit of the currency, instead of `price`.
 	PriceMinor int64 `yaml:"price_minor,omitempty" max:"PriceMinorMax" example:"4900"`
+	// Lets buyers choose the price, up to this amount before fees and tax. `price` is then the suggestion. Other price types stay fixed.
+	MaxPrice Price `yaml:"max_price,omitempty" example:"200.00"`
+	// The lowest price that buyers can choose. It needs `max_price`.
+	MinPrice Price `yaml:"min_price,omitempty" default:"0" example:"5.00"`
 	// Prices of the other price types by their names. The other types cost the same as the first one.
 	Prices map[string]Price `yaml:"prices,omitempty" example:"{child: '20.00'}"`
 	// List of earlier prices, such as an early bird price. The first step that has not ended applies, and after the
@@ -206,7 +210,8 @@ type Tier struct {
 
 func (f *Tier) links(spec any) []link {
 	s := spec.(*eventspec.Tier)
-	return []link{{&f.Name, &s.Name}, {&f.ID, &s.ID}, {&f.Description, &s.Description}, {&f.PerPerson, &s.PerPersonMax}}
+	return []link{{&f.Name, &s.Name}, {&f.ID, &s.ID}, {&f.Description, &s.Description}, {&f.PerPerson, &s.PerPersonMax},
+		{&f.MinPrice, &s.Range.MinMinor}, {&f.MaxPrice, &s.Range.MaxMinor}}
 }
 
 // readEvent converts the parsed file to f.spec. The order of the steps matters: prices need the currency, times need

@@ -37,6 +37,7 @@ type BoxOfficeHoldRequest struct {
 	SeatIndexes []holdfast.SeatIndex `json:"seat_indexes,omitempty" cli:"-"`
 	Selection
 	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"those of the tickets, in their order"`
+	PriceMinor *int64   `json:"price_minor,omitempty" help:"what the customer chooses to pay for each ticket that has a price range, such as 15.00"`
 	AccessCode string   `json:"access_code,omitempty" help:"the customer's access code, for its price type and allocation; it counts as one use"`
 }
 

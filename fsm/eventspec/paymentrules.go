@@ -200,6 +200,12 @@ func (s *Spec) validateChargeLimits() error {
 		return nil
 	})
 	text := func(minor int64) string { return holdfast.Money{AmountMinor: minor, Currency: s.Currency}.Decimal() }
+	for i, t := range s.Tiers {
+		if s.FullPrice(holdfast.TierIndex(i), t.Range.MaxMinor) > rule.ChargeMax {
+			return invalid(fmt.Sprintf("tiers[%d].max_price", i), "the payment provider charges at most %s %s, with fees and tax",
+				text(rule.ChargeMax), s.Currency)
+		}
+	}
 	return s.eachPrice(func(field string, minor int64) error {
 		if minor == 0 {
 			return nil // free seats need no payment

@@ -129,6 +129,8 @@ type Tier struct {
 	// PerPersonMax is the most tickets of the tier that one order, one mailbox and one card may have on all dates of the show.
 	// 0 means no limit beside those of HoldRules. An add-on has none.
 	PerPersonMax uint8 `cbor:"10,keyasint,omitzero"`
+	// Range, if set, lets buyers choose the price. PriceMinor is then the suggestion.
+	Range PriceRange `cbor:"11,keyasint,omitzero"`
 }
 
 // LimitsTiers reports whether any tier has a limit per person.
@@ -345,7 +347,7 @@ func (s *Spec) validateStructure() error {
 		return err
 	}
 	return cmp.Or(s.validateAddOns(), s.validateDays(), s.validateEntrances(), s.validateQuestions(),
-		s.validateChargeStep(), s.validateIDs())
+		s.validateChargeStep(), s.validatePriceRanges(), s.validateIDs())
 }
 
 func (r *HoldRules) validate() error {

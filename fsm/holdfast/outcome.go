@@ -238,6 +238,8 @@ const (
 	// PriceTypeLimit: the order would have more tickets of one price type, such as child tickets, than the event
 	// allows.
 	PriceTypeLimit Outcome = 47
+	// PriceOutOfRange: the chosen price is outside the ticket's range, or the ticket has a fixed price.
+	PriceOutOfRange Outcome = 125
 	// WheelchairLimit: the order would have more wheelchair spaces than the event allows.
 	WheelchairLimit Outcome = 48
 	// CompanionAlone: the order would have a companion seat without a wheelchair space, or more than three for each.
@@ -392,7 +394,7 @@ func Outcomes() []Outcome {
 		BuyerCoolingDown, BuyerOverLimit, BallotFull, SeatingPlanSealed, SearchDeferred, WaitlistNotNeeded, WaitlistFull,
 		SearchTooLong,
 		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, SeatOrphaned,
-		AddOnUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit, TierLimit, NetworkAtLimit,
+		AddOnUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit, TierLimit, PriceOutOfRange, NetworkAtLimit,
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
 		AttemptOver, AttemptsExhausted, AmountTooSmall, VoucherNotAccepted, VoucherLimit, VoucherUnusable,
 		PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
@@ -587,6 +589,10 @@ var outcomeTexts = map[Outcome]outcomeText{
 	PriceTypeLimit: {
 		"price_type_limit",
 		"more tickets at this price than an order may have; the prices of your seats stay as they were",
+	},
+	PriceOutOfRange: {
+		"price_out_of_range",
+		"this price cannot be chosen for these tickets; nothing was changed: choose one between the minimum and the maximum",
 	},
 	WheelchairLimit: {
 		"wheelchair_limit",

@@ -100,6 +100,7 @@ const pinnedOutcomes = `
 49 companion_alone
 47 price_type_limit
 29 tier_limit
+125 price_out_of_range
 39 network_at_limit
 50 attempt_stale
 51 amount_mismatch

@@ -6,6 +6,20 @@ type SeatPrice struct {
 	AmountMinor int64
 }
 
+// ChosenPrice is the price that a buyer chooses for a ticket, without fees and tax. The zero value is no choice.
+type ChosenPrice struct {
+	IsSet       bool  `cbor:"1,keyasint,omitzero"`
+	AmountMinor int64 `cbor:"2,keyasint,omitzero"`
+}
+
+// ChoosePrice returns the choice of an amount, or no choice for nil.
+func ChoosePrice(minor *int64) ChosenPrice {
+	if minor == nil {
+		return ChosenPrice{}
+	}
+	return ChosenPrice{IsSet: true, AmountMinor: *minor}
+}
+
 // LineItem is one part of an order's total, such as the seats, a discount, a fee or tax.
 type LineItem struct {
 	Kind        LineItemKind

@@ -725,6 +725,14 @@ components:
             required: [index, name, price_minor]
           type: array
           description: The full price of each price type, the default first; without price types there is none.
+        price_range:
+          properties:
+            min_minor: {type: integer}
+            suggested_minor: {type: integer}
+            max_minor: {type: integer}
+          type: object
+          required: [min_minor, suggested_minor, max_minor]
+          description: Present if buyers choose the price of the first price type; price_minor is then the suggestion with fees and tax.
       type: object
       required: [index, name, price_minor]
       description: Tier is a price category in the API.
@@ -1134,10 +1142,11 @@ components:
           items:
             properties:
               index: {type: integer}
-              price_type: {type: string, description: the name of a price type}
+              price_type: {type: string, description: the name of a price type; optional with price_minor}
+              price_minor: {type: integer, description: 'The price that the buyer chooses within the tier''s price_range, without fees and tax.'}
             additionalProperties: false
             type: object
-            required: [index, price_type]
+            required: [index]
           type: array
       additionalProperties: false
       type: object
@@ -1211,6 +1220,7 @@ components:
             required: [index, name, price_minor]
           type: array
           description: The full price of this ticket with each price type. If absent, the tier's price types apply.
+        chosen_price_minor: {type: integer, description: 'The ticket''s price without fees and tax, if its buyer can choose it.'}
       type: object
       required: [index, label, section, tier, price_minor]
     TicketSeat:

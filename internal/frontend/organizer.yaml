@@ -2619,6 +2619,7 @@ components:
         allocation: {type: string, description: for best and general; named seats can be in any}
         add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: 'those of the tickets, in their order'}
+        price_minor: {type: integer, description: 'what the customer chooses to pay for each ticket that has a price range, such as 15.00'}
         access_code: {type: string, description: 'the customer''s access code, for its price type and allocation; it counts as one use'}
       additionalProperties: false
       type: object
@@ -5129,6 +5130,7 @@ components:
         allocation: {type: string, description: for best and general; named seats can be in any}
         add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: 'price_types has the price types of the tickets, in the order of seats, best, wheelchair and general. Further tickets get the event''s first type.'}
+        price_minor: {type: integer, description: 'what the customer chooses to pay for each ticket that has a price range, such as 15.00'}
         access_code: {type: string, description: 'the customer''s access code, for its price type and allocation; it counts as one use'}
         hold: {type: string, description: 'an open hold to sell, instead of a selection'}
         by: {type: string, description: 'cash, card, invoice or complimentary'}

@@ -391,7 +391,8 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 			change.AddOns[x.Name] = count
 		}
 	}
-	return change, nil
+	change.PriceMinor, err = req.typedAmount("price")
+	return change, err
 }
 
 // chosenPriceType returns the price type that the cashier wants for a ticket, or "" to leave it to the access code. shown is the

@@ -222,6 +222,9 @@ var controls = map[string]map[string]control{
 		"Price":       amount("price"),
 		priceOfType:   amount("prices"),
 		"Quantity":    count("quantity", 70),
+
+		"Buyers choose: minimum": of("min_price", plain("1.50").and("Buyers choose: maximum", plain("900.50"))),
+		"Buyers choose: maximum": of("max_price", plain("900.50")),
 	},
 	"price_steps": {
 		"Name":                     name,

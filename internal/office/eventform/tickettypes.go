@@ -27,6 +27,9 @@ var (
 		name,
 		{key: "description", label: "Description", example: "What it includes"},
 		{key: "per_person", label: "Limit per person", kind: number, example: "No limit"},
+		{key: "min_price", label: "Buyers choose: minimum", kind: price, folded: true, example: "0"},
+		{key: "max_price", label: "Buyers choose: maximum", kind: price, folded: true, example: "Fixed price",
+			hint: "With a maximum, buyers choose what they pay. The price is then your suggestion."},
 		{key: "days", label: "Days", kind: ticks, shown: eventHas("days"), options: func(f *Form) []Option {
 			return append([]Option{{Value: eventfile.AllDays, Text: "All days"}}, namesOf("days", "")(f)[1:]...)
 		}},

@@ -179,10 +179,12 @@ func (c *Call) holdToSell(in *organizer.SellRequest) (holdfast.Hold, error) {
 	case in.Hold == "":
 		h, err := c.Client.StaffHold(c, client.StaffHoldRequest{IdempotencyKey: c.key(in.IdempotencyKey),
 			Event: c.Event.EventRef, Selections: selections, Allocation: in.Allocation, PriceTypes: in.PriceTypes,
-			Code: parseAccessCode(in.AccessCode)})
+			Code: parseAccessCode(in.AccessCode), Price: holdfast.ChoosePrice(in.PriceMinor)})
 		return h, explainCode(err)
 	case in.AccessCode != "":
 		return holdfast.Hold{}, notSold("access_code", "give it when you make or change the hold")
+	case in.PriceMinor != nil:
+		return holdfast.Hold{}, notSold("price_minor", "give it when you make or change the hold")
 	case len(selections)+len(in.PriceTypes) > 0:
 		return holdfast.Hold{}, notSold("hold", "give either a hold, or seats and price types")
 	}

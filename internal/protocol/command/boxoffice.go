@@ -32,6 +32,8 @@ type StaffHold struct {
 	// Code is the customer's access code, or zero for none. It is judged and counted as in a Hold. It gives its price type to
 	// the tickets for which none is chosen, and its allocation unless another is named.
 	Code holdfast.AccessCode `cbor:"7,keyasint,omitzero"`
+	// Price is for each ticket whose buyer chooses it, and needs at least one: see eventspec.PriceRange.
+	Price holdfast.ChosenPrice `cbor:"8,keyasint,omitzero"`
 }
 
 var _ = declare[StaffHold](85, "staff_hold", owners|role.BoxOffice|role.Support, keyed)
@@ -41,6 +43,9 @@ func (c *StaffHold) takeSpecVersion() uint32 { return take(&c.SpecVersion) }
 func (c *StaffHold) Validate() error {
 	if !c.Hold.IsZero() && c.Change.IsSet() {
 		return malformed("hold", "a change of an order needs a new hold")
+	}
+	if c.Price.IsSet && c.Change.IsSet() {
+		return malformed("price", "an exchange keeps the prices that were chosen")
 	}
 	return cmp.Or(c.Change.validSelections(c.Selections), inRange("price_types", len(c.Types), 0, holdfast.UnitsPerHoldMax),
 		c.Change.validate())

@@ -32,4 +32,6 @@ func (c *SetPriceTypes) Validate() error {
 type SeatPriceType struct {
 	Seat holdfast.SeatIndex      `cbor:"1,keyasint,omitzero"`
 	Type holdfast.PriceTypeIndex `cbor:"2,keyasint,omitzero"`
+	// Price is for a seat whose buyer chooses it: see eventspec.PriceRange. If it is not set, an earlier choice stays with the type.
+	Price holdfast.ChosenPrice `cbor:"3,keyasint,omitzero"`
 }

@@ -83,6 +83,9 @@ func (m *model) planStaffHold(e *modelEvent, c *command.StaffHold) (*modelHold, 
 		}
 	}
 	m.price(next, h)
+	if c.Price.IsSet && !next.choosePriceOfStaff(c.Price.AmountMinor) {
+		return nil, holdfast.PriceOutOfRange
+	}
 	return next, outcome
 }
 

@@ -232,8 +232,15 @@ func (m *model) holdAgain(p *modelPayment) *modelHold {
 	for _, u := range seats {
 		h.setType(u, old.prices[u].Type)
 	}
-	if !e.validSelections(asked, addOns) || pick.outcome != holdfast.OK || m.checkAndPrice(h, empty) != holdfast.OK ||
-		h.seatsPrice() != p.bill.price || h.bill(p.promo).addOns != p.bill.addOns || m.checkPersonOf(h, p.traits) != holdfast.OK {
+	if !e.validSelections(asked, addOns) || pick.outcome != holdfast.OK || m.checkAndPrice(h, empty) != holdfast.OK {
+		return nil
+	}
+	for _, u := range seats {
+		if p.remembersPrices {
+			h.choosePrice(u, old.prices[u].AmountMinor)
+		}
+	}
+	if h.seatsPrice() != p.bill.price || h.bill(p.promo).addOns != p.bill.addOns || m.checkPersonOf(h, p.traits) != holdfast.OK {
 		return nil
 	}
 	m.addHold(h, m.clock+1)

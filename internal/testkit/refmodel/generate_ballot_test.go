@@ -353,6 +353,7 @@ func directedBallotMigration(t *dice) {
 		{Name: "late", Opens: in(3000), WaitingRoom: true, JoinLeadMs: 1000}}
 	for tier := range spec.Tiers {
 		spec.Tiers[tier].PriceMinor = 0
+		spec.Tiers[tier].Range = eventspec.PriceRange{}
 	}
 	d.expect(t, ok, 1, &command.PutEvent{Spec: spec})
 	e := d.events[0]

@@ -29,6 +29,7 @@ func (d *driver) staffHold(t *dice, h command.Header, e *modelEvent) command.Com
 	for range below(t, "types", 3) {
 		c.Types = append(c.Types, holdfast.PriceTypeIndex(indexOrBeyond(t, "type", e.priceTypeCount())))
 	}
+	c.Price = drawChosenPrice(t, e)
 	return c
 }
 

@@ -66,6 +66,7 @@ func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
 		addPriceType(t, &s)
 	}
 	s.Prices.Steps = drawSteps(t, &s)
+	drawPriceRange(t, &s)
 	drawPhases(t, &s)
 	for i := range one(t, "add_ons", 0, 1, 2, 2, 3) {
 		stock := between[uint32](t, "stock", 1, 8)
@@ -397,6 +398,15 @@ func drawSteps(t *dice, s *eventspec.Spec) (steps []eventspec.PriceStep) {
 		steps = append(steps, step)
 	}
 	return steps
+}
+
+// drawPriceRange sometimes lets buyers choose the price of a tier.
+func drawPriceRange(t *dice, s *eventspec.Spec) {
+	at := drawTier(t, s)
+	hasSteps := slices.ContainsFunc(s.Prices.Steps, func(step eventspec.PriceStep) bool { return step.Tier.Index() == at })
+	if tier := &s.Tiers[at]; tier.PriceMinor > 0 && !tier.AddOn && !hasSteps && often(t, "chosen price", 1, 2) {
+		tier.Range = eventspec.PriceRange{MinMinor: one[int64](t, "minimum", 0, 30), MaxMinor: one[int64](t, "maximum", 2501, 4000)}
+	}
 }
 
 func drawPrice(t *dice) int64 {

@@ -71,9 +71,19 @@ func (d *driver) setPriceTypes(t *dice, h command.Header, e *modelEvent) command
 	c := &command.SetPriceTypes{Header: h, Buyer: d.ownerOf(t, held), Hold: held.id, SpecVersion: d.specVersion(t, e)}
 	for _, seat := range someOf(t, e, held.units) {
 		priceType := holdfast.PriceTypeIndex(indexOrBeyond(t, "type", e.priceTypeCount()))
-		c.Seats = append(c.Seats, command.SeatPriceType{Seat: seat, Type: priceType})
+		c.Seats = append(c.Seats, command.SeatPriceType{Seat: seat, Type: priceType, Price: drawChosenPrice(t, e)})
 	}
 	return c
+}
+
+// drawChosenPrice often returns no choice, and otherwise a price in or just outside the range of a tier.
+func drawChosenPrice(t *dice, e *modelEvent) holdfast.ChosenPrice {
+	ranged := filter(e.spec.Tiers, func(tier eventspec.Tier) bool { return tier.Range.IsSet() })
+	if len(ranged) == 0 || often(t, "no chosen price", 1, 2) {
+		return holdfast.ChosenPrice{}
+	}
+	r := one(t, "range", ranged...).Range
+	return holdfast.ChoosePrice(new(one(t, "chosen price", r.MinMinor, r.MaxMinor, r.MaxMinor-70, r.MinMinor-1, r.MaxMinor+1)))
 }
 
 func (d *driver) extend(t *dice, h command.Header, e *modelEvent) command.Command {

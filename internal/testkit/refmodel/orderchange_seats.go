@@ -80,6 +80,7 @@ func (m *model) chooseChange(e *modelEvent, c *modelChange, asked *command.Staff
 		h.setTypesFromEnteredCode(asked.Types)
 	}
 	m.price(h, empty)
+	h.keepChosenPrices()
 	return h, holdfast.OK
 }
 

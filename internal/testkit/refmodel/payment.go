@@ -36,7 +36,8 @@ type modelPayment struct {
 	order   *modelHold
 	current *modelEffect // its outstanding effect; earlier refunds may still be at the bank, or have failed
 	// wanted is a copy of the hold when the attempt began. It is set while money that comes late may buy these seats.
-	wanted *modelHold
+	wanted          *modelHold
+	remembersPrices bool // the event had a price range when wanted was set
 
 	startedMs, endedMs int64
 }
@@ -133,6 +134,7 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 		}
 		if p.capture == holdfast.CaptureAutomatic && h.change == nil {
 			p.wanted = h.clone()
+			p.remembersPrices = h.event.spec.HasPriceRanges()
 		}
 		e.payments = append(e.payments, p)
 	}

@@ -56,8 +56,50 @@ func (m *model) setPriceTypes(e *modelEvent, c *command.SetPriceTypes) holdfast.
 		}
 		next.setType(u, t)
 	}
-	if o = m.checkAndPrice(next, h); o == holdfast.OK {
-		h.prices = next.prices
+	if o = m.checkAndPrice(next, h); o != holdfast.OK {
+		return o
 	}
-	return o
+	for _, s := range c.Seats {
+		if s.Price.IsSet && !next.choosePrice(s.Seat, s.Price.AmountMinor) {
+			return holdfast.PriceOutOfRange
+		}
+	}
+	h.prices = next.prices
+	return holdfast.OK
+}
+
+// hasRange reports whether the buyer chooses the price of a unit.
+func (h *modelHold) hasRange(u holdfast.SeatIndex) bool {
+	return h.prices[u].Type == 0 && h.event.spec.Tiers[h.event.units[u].tier].Range.MaxMinor > 0
+}
+
+// choosePrice gives a unit a price if its buyer may choose that.
+func (h *modelHold) choosePrice(u holdfast.SeatIndex, minor int64) bool {
+	spec := &h.event.spec
+	r := spec.Tiers[h.event.units[u].tier].Range
+	currency, _ := spec.Currency.Rule()
+	isChargeable := spec.PaymentRules.Mode == 0 || minor%currency.ChargeStep == 0
+	if !h.hasRange(u) || minor < r.MinMinor || minor > r.MaxMinor || !isChargeable {
+		return false
+	}
+	h.prices[u] = holdfast.SeatPrice{AmountMinor: minor}
+	return true
+}
+
+// choosePriceOfStaff gives a price to all units that have a range, of which there must be one.
+func (h *modelHold) choosePriceOfStaff(minor int64) bool {
+	ranged := filter(h.units, h.hasRange)
+	accepted := filter(ranged, func(u holdfast.SeatIndex) bool { return h.choosePrice(u, minor) })
+	return len(ranged) > 0 && len(accepted) == len(ranged)
+}
+
+// keepChosenPrices gives the new tickets of an exchange the prices that were chosen for the old ones, as far as their ranges allow.
+func (h *modelHold) keepChosenPrices() {
+	c := h.change
+	for i, t := range filter(c.admissions(), c.moves) {
+		if t.Type == 0 && c.from.event.spec.Tiers[t.Tier].Range.MaxMinor > 0 {
+			r := h.event.spec.Tiers[h.event.units[h.units[i]].tier].Range
+			h.choosePrice(h.units[i], max(r.MinMinor, min(r.MaxMinor, t.Amounts.PriceMinor)))
+		}
+	}
 }

@@ -3,6 +3,7 @@ package spectest
 
 import (
 	"fmt"
+	"slices"
 
 	"pgregory.net/rapid"
 
@@ -97,6 +98,7 @@ func Any(t *rapid.T) eventspec.Spec {
 	if holdfast.CurrencyDecimals(s.Currency) == 3 && s.PaymentRules.Enabled() {
 		chargeable(&s)
 	}
+	priceRange(&s)
 	localTimes(t, &s)
 	removed(t, &s)
 	s.Status = eventspec.Status(rapid.Uint8Max(4).Draw(t, "stage"))
@@ -350,6 +352,14 @@ func prices(t *rapid.T, tiers int) (p eventspec.Prices) {
 		})
 	}
 	return p
+}
+
+// priceRange lets buyers choose the price of the first tier, if that is an even one.
+func priceRange(s *eventspec.Spec) {
+	hasSteps := slices.ContainsFunc(s.Prices.Steps, func(step eventspec.PriceStep) bool { return step.Tier.Index() == 0 })
+	if tier := &s.Tiers[0]; tier.PriceMinor > 0 && tier.PriceMinor%2 == 0 && !hasSteps {
+		tier.Range = eventspec.PriceRange{MinMinor: tier.PriceMinor / 20 * 10, MaxMinor: tier.PriceMinor}
+	}
 }
 
 // chargeable adjusts the prices for currencies with three decimals: card networks require totals that end in 0.

@@ -178,6 +178,7 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 		v.AddOns = present.AddOns(p, h.Seats)
 		v.Hold.Seats = shop.WithPriceTypeChoices(p, h,
 			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.AddOn }))
+		addPriceFields(p, &v, h)
 		if h.OrderFee.Total() > 0 { // the bill has a line for it
 			leaveOutOrderFee(p, v.Hold.Seats)
 		}
@@ -413,13 +414,21 @@ func priceTypeField(seat holdfast.SeatIndex) string {
 	return "type-" + strconv.FormatUint(uint64(seat), 10)
 }
 
-// changePriceTypes applies the price types chosen in the checkout form to the hold, if they have changed.
+// changePriceTypes applies the price types and prices chosen in the checkout form to the hold, if they have changed.
 func (s *Service) changePriceTypes(p *server.PageRequest, h holdfast.Hold) (_ holdfast.Hold, changed bool, err error) {
 	var seats []client.SeatPriceType
 	for _, t := range h.Tickets {
 		kind, err := strconv.ParseUint(p.PostFormValue(priceTypeField(t.Seat)), 10, 8)
 		if err == nil && holdfast.PriceTypeIndex(kind) != t.Type {
 			seats = append(seats, client.SeatPriceType{Seat: t.Seat, Type: holdfast.PriceTypeIndex(kind)})
+			continue
+		}
+		price, err := typedPrice(p, t)
+		if err != nil {
+			return h, false, err
+		}
+		if price.IsSet {
+			seats = append(seats, client.SeatPriceType{Seat: t.Seat, Type: t.Type, Price: price})
 		}
 	}
 	if len(seats) == 0 {

@@ -99,6 +99,15 @@ type Tier struct {
 	Removed   bool  `json:"removed,omitempty"` // the organizer removed it during the sale: do not show it
 	// The full price of each price type, the default first; without price types there is none.
 	PriceTypes []PriceType `json:"price_types,omitempty"`
+	// Present if buyers choose the price of the first price type; price_minor is then the suggestion with fees and tax.
+	PriceRange *PriceRange `json:"price_range,omitempty"`
+}
+
+// PriceRange has the prices from which a buyer chooses, without fees and tax.
+type PriceRange struct {
+	MinMinor       int64 `json:"min_minor"`
+	SuggestedMinor int64 `json:"suggested_minor"`
+	MaxMinor       int64 `json:"max_minor"`
 }
 
 // PriceType is a named price in the API, such as the price for children.
@@ -117,6 +126,9 @@ func Tiers(event *view.Event) (tiers []Tier) {
 		tier.PerOrder = t.PerOrderMax
 		tier.PerPerson = t.PerPersonMax
 		tier.Removed = t.Removed
+		if t.Range.IsSet() {
+			tier.PriceRange = &PriceRange{MinMinor: t.Range.MinMinor, SuggestedMinor: t.PriceMinor, MaxMinor: t.Range.MaxMinor}
+		}
 		for k, kind := range event.Spec.Prices.Types {
 			if t.AddOn || kind.NeedsCode || kind.Removed {
 				continue

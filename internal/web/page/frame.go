@@ -207,6 +207,8 @@ type Tier struct {
 	Description string
 	Price       holdfast.Money
 	Others      []PriceType // prices other than the standard one, such as for children
+	// Lowest is the lowest full price that buyers can choose; Price is then the suggestion. It has no currency if the price is fixed.
+	Lowest holdfast.Money
 	Stock
 	Total    int
 	ByBallot bool // what is available says nothing about a buyer's chances, so it is not shown
@@ -237,6 +239,15 @@ type Seat struct {
 	Price                                holdfast.Money // with discount, fees and tax
 	// Choices lists the price types, such as adult or child, that the buyer can pick for this seat at checkout.
 	Choices []PriceType
+	// OwnPrice is the field in which the buyer chooses the seat's price at checkout, or nil.
+	OwnPrice *PriceField
+}
+
+// PriceField is where a buyer chooses a price, without fees and tax.
+type PriceField struct {
+	Field, Value string
+	Min, Max     holdfast.Money
+	HasSurcharge bool // fees or tax are added to it
 }
 
 // RowNamesItself reports whether the row is shown without the word "row", as "Table 7" is.

@@ -370,6 +370,7 @@ func (v CheckoutView) AsksForInvoice() bool {
 
 // CheckoutView is the checkout: /e/EVENT/checkout.
 type CheckoutView struct {
+	HasAmountFields bool // the buyer can type an amount that changes the total
 	Frame
 	Location  *Location // nil without numbered seats
 	NewTab    *NewTab   // nil outside a frame

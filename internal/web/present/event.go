@@ -194,6 +194,9 @@ func Tiers(p *server.PageRequest) []page.Tier {
 			tiers[i].Step = step.Name
 			tiers[i].StepUntilMs = step.Until.UnixMs
 		}
+		if t.Range.IsSet() {
+			tiers[i].Lowest = Money(p, spec.FullPrice(holdfast.TierIndex(i), t.Range.MinMinor))
+		}
 	}
 	return slices.DeleteFunc(tiers, func(t page.Tier) bool { return !p.View.Geometry.OnSale.Has(t.Index) })
 }

@@ -19,6 +19,8 @@ type SeatResponse struct {
 	organizer.TicketSeat
 	// The full price of this ticket with each price type. If absent, the tier's price types apply.
 	PriceTypes []eventcache.PriceType `json:"price_types,omitempty"`
+	// The ticket's price without fees and tax, if its buyer can choose it.
+	ChosenPriceMinor *int64 `json:"chosen_price_minor,omitempty"`
 }
 
 // SeatResponses calls DescribeSeat for each ticket.

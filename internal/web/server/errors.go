@@ -62,6 +62,7 @@ var outcomeStatus = map[holdfast.Outcome]int{
 	holdfast.OrderUnknown:      http.StatusNotFound,
 	holdfast.WebhookUnknown:    http.StatusNotFound,
 	holdfast.VenueUnknown:      http.StatusNotFound,
+	holdfast.PriceOutOfRange:   http.StatusBadRequest,
 	holdfast.PromoUnknown:      http.StatusBadRequest,
 }
 

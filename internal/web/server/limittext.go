@@ -62,6 +62,14 @@ func (r *Request) limitsBehind(code string) (sentences []string) {
 				perOrder(t.Name, int64(t.PerOrderMax))
 			}
 		}
+	case holdfast.PriceOutOfRange.String():
+		perTier(func(t *eventspec.Tier) {
+			if t.Range.IsSet() {
+				sentences = append(sentences, l.Text("{name}: from {min} to {max}.", "name", r.LookUpBrand().Text(l, t.Name),
+					"min", l.Money(holdfast.Money{AmountMinor: t.Range.MinMinor, Currency: spec.Currency}),
+					"max", l.Money(holdfast.Money{AmountMinor: t.Range.MaxMinor, Currency: spec.Currency})))
+			}
+		})
 	case holdfast.WheelchairLimit.String():
 		perOrder(l.Text("Wheelchair spaces"), int64(cmp.Or(spec.Accessible.SpacesPerOrder, eventspec.SpacesPerOrderDefault)))
 	}

@@ -320,6 +320,9 @@ func (s *Service) newHoldResponse(event *view.Event, hold holdfast.Hold) HoldRes
 	seats := present.SeatResponses(event, hold.Tickets)
 	for i, t := range hold.Tickets {
 		seats[i].PriceTypes = priceTypeResponses(event, hold, t)
+		if int(t.Tier) < len(event.Spec.Tiers) && event.Spec.RangeOf(t.Tier, t.Type).IsSet() {
+			seats[i].ChosenPriceMinor = &t.Amounts.PriceMinor
+		}
 	}
 	return HoldResponse{ID: hold.ID.String(), Event: event.Name, State: hold.State.String(),
 		Seats: seats, OrderFeeMinor: hold.OrderFee.Total(), Amount: hold.Total(),

@@ -23,7 +23,9 @@ type PriceTypesRequest struct {
 
 type SeatPriceTypeRequest struct {
 	Index     holdfast.SeatIndex `json:"index"`
-	PriceType string             `json:"price_type"` // the name of a price type
+	PriceType string             `json:"price_type,omitempty"` // the name of a price type; optional with price_minor
+	// The price that the buyer chooses within the tier's price_range, without fees and tax.
+	PriceMinor *int64 `json:"price_minor,omitempty"`
 }
 
 func (s *Service) setPriceTypes(r *server.Request, ref client.HoldRef) error {
@@ -49,12 +51,15 @@ func (body *PriceTypesRequest) seats(spec *eventspec.Spec) (seats []client.SeatP
 			len(body.Seats), holdfast.UnitsPerHoldMax)
 	}
 	for i, seat := range body.Seats {
-		kind, err := spec.FindPriceType(seat.PriceType)
+		var kind holdfast.PriceTypeIndex
+		if seat.PriceType != "" || seat.PriceMinor == nil {
+			kind, err = spec.FindPriceType(seat.PriceType)
+		}
 		if err != nil {
 			return nil, apierror.Invalid(fmt.Sprintf("seats[%d].price_type", i), "there is no price type %q",
 				seat.PriceType)
 		}
-		seats = append(seats, client.SeatPriceType{Seat: seat.Index, Type: kind})
+		seats = append(seats, client.SeatPriceType{Seat: seat.Index, Type: kind, Price: holdfast.ChoosePrice(seat.PriceMinor)})
 	}
 	return seats, nil
 }

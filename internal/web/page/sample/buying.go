@@ -102,6 +102,10 @@ func buying() []State {
 			v.Timer = nil
 		}),
 		checkout("details", func(*page.CheckoutView) {}),
+		checkout("chosen-price", func(v *page.CheckoutView) {
+			v.HasAmountFields = true
+			v.Hold.Seats[0].OwnPrice = &page.PriceField{Field: "price-1", Value: "89.00", Min: euros(500), Max: euros(20000), HasSurcharge: true}
+		}),
 		checkout("price-types", func(v *page.CheckoutView) {
 			for i := range v.Hold.Seats {
 				v.Hold.Seats[i].PriceType = PriceTypes()[i].Name

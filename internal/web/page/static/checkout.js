@@ -6,7 +6,7 @@ import { mountStripe } from './stripeform.js';
 const root = $('#checkout'), data = root?.dataset, hold = data && `/api/v1/holds/${data.hold}`;
 const form = $('#pay'), direct = $('#pay-again'), secret = direct?.elements.client_secret.value;
 const returnURL = () => new URL(data.return || location.href, location.href).href;
-const newTab = $('#new-tab');
+const newTab = $('#new-tab'), amounts = [...$$('[data-reprices]')];
 let stripe, started, idempotencyKey, polls = 0;
 
 const cannotLoad = () => showError(t('The payment form could not be loaded. Your seats stay reserved: please reload this page.'));
@@ -124,6 +124,7 @@ if (repriced && form) {
 form?.addEventListener('submit', async e => {
   if (['promo', 'prices'].includes(e.submitter?.value)) swapRepriced(document.activeElement.id || e.submitter.id);
   if (['promo', 'prices', 'time', 'edit', 'seats', 'transfer'].includes(e.submitter?.value)) return;
+  if (amounts.some(input => input.value !== input.defaultValue)) return; // the answer shows the new total first
   e.preventDefault();
   if (data.provider === 'stripe' && !stripe) return cannotLoad();
   for (const field of $$('[aria-invalid]', form)) field.setAttribute('aria-invalid', !field.validity.valid);
@@ -169,6 +170,14 @@ if (update) {
     form.elements[`before.${select.name}`]?.remove(); // a quick change back counts too
     update.click();
   });
+  for (const input of amounts) {
+    input.addEventListener('change', () => update.click());
+    input.addEventListener('keydown', e => {
+      if (e.key !== 'Enter') return;
+      e.preventDefault(); // it would press Pay
+      update.click();
+    });
+  }
 }
 
 const unfinished = () => t('The payment is not complete. Your seats stay reserved: press Pay to try again.');
