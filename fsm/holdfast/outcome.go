@@ -77,6 +77,10 @@ const (
 	ProfileChanged Outcome = 171
 	// BankRecordChanged: the command edits an outdated version of a bank entry, or a refund is in another file.
 	BankRecordChanged Outcome = 177
+	// CustomerChanged: someone else has changed the consent in a customer's record since the sender read it.
+	CustomerChanged Outcome = 134
+	// CustomersFull: the organization or the cluster has the maximum number of customers' records.
+	CustomersFull Outcome = 135
 	// InvitationUnknown: the address has no invitation, or it has expired.
 	InvitationUnknown Outcome = 172
 	// WebhookUnknown: the organization has no such webhook.
@@ -383,7 +387,7 @@ func Outcomes() []Outcome {
 		OK, CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull, UpgradePending, EventUnknown,
 		EventNotOpen, EventPaused, EventClosed, EventChanged, EventConflict, EventInvalid, ConfirmationRequired,
 		EventsFull, KeysFull, NotAnOwner, ProfileChanged, BankRecordChanged, InvitationUnknown, WebhookUnknown,
-		VenueUnknown, NameTaken,
+		VenueUnknown, NameTaken, CustomerChanged, CustomersFull,
 		OrganizationFull, UsersFull, ImagesFull, CodesFull, EventMigrated, EventNotMigratable, EventOffloaded,
 		EventNotFinished, BallotOnly, BallotNotOpen, QueueNotOpen, QueueEnded, QueueConflict, QueueNotDrawn,
 		QueueFull, BeaconPending, BeaconInvalid,
@@ -478,6 +482,14 @@ var outcomeTexts = map[Outcome]outcomeText{
 	ProfileChanged: {
 		"profile_changed",
 		"someone else has changed the organization's profile in the meantime; nothing was changed: read it again",
+	},
+	CustomerChanged: {
+		"customer_changed",
+		"someone else has changed this customer's consent in the meantime; nothing was changed: try again",
+	},
+	CustomersFull: {
+		"customers_full",
+		"there is no room for more customers' records; nothing was changed: erase customers who have left",
 	},
 	BankRecordChanged: {
 		"bank_record_changed",

@@ -38,6 +38,8 @@ const pinnedOutcomes = `
 173 webhook_unknown
 176 venue_unknown
 175 name_taken
+134 customer_changed
+135 customers_full
 174 organization_full
 131 users_full
 133 images_full

@@ -272,6 +272,7 @@ var notSettings = map[string]string{
 	"record_delivery":   "each retry reads it",
 
 	"put_bank_records":     "each request reads it",
+	"put_customer":         "each request reads it",
 	"record_email_problem": "each bulk email reads it",
 }
 

@@ -12,85 +12,101 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/organization"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/store/customer"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
 // This file tells staff which addresses have bounced or complained.
 
-// emailProblems are those of an organization that still count.
-type emailProblems struct {
-	call         *Call
-	organization string
-	all          []organization.EmailProblem
-}
-
-func (c *Call) emailProblemsOf(name string) *emailProblems {
-	return &emailProblems{call: c, organization: name}
-}
-
-// read fills the list. It is meant to run beside the read of the addresses.
-func (p *emailProblems) read() error {
-	c := p.call
-	all, err := conn.AskDirectory(c, c.Client, query.EmailProblems, query.EmailProblemsRequest{Organization: p.organization})
-	for _, problem := range all {
-		if !problem.HasExpired(c.now().UnixMilli()) {
-			p.all = append(p.all, problem)
-		}
-	}
-	return err
-}
-
-// of returns "complained", "bounced" or "".
-func (p *emailProblems) of(address email.Address) string {
-	if len(p.all) == 0 || p.call.Vault == nil {
-		return ""
-	}
-	hash := p.call.Vault.EmailHash(p.organization, address)
-	switch at := slices.IndexFunc(p.all, func(problem organization.EmailProblem) bool { return problem.Address == hash }); {
-	case at < 0:
-		return ""
-	case p.all[at].Complaint:
+// emailProblemOf returns "complained", "bounced" or "".
+func (c *Call) emailProblemOf(r *customer.Record) string {
+	switch {
+	case r.ComplainedMs != 0:
 		return "complained"
+	case r.HasBounced(c.now().UnixMilli()):
+		return "bounced"
 	}
-	return "bounced"
+	return ""
 }
 
-// recipientsOf is personsOf, with the problems of the event's organization.
-func (c *Call) recipientsOf(ids []holdfast.HoldID) (persons []person.Person, _ *emailProblems, _ error) {
-	persons = make([]person.Person, len(ids))
-	problems := c.emailProblemsOf(c.Event.Spec.Organization)
-	err := parallel.Do(problems.read, func() (err error) {
-		persons, err = c.personsOf(ids)
-		return err
-	})
+// emailProblemsOf returns emailProblemOf for some addresses in an organization. The zero address has no problem.
+func (c *Call) emailProblemsOf(name string, addresses []email.Address) ([]string, error) {
+	problems := make([]string, len(addresses))
+	if c.Vault == nil {
+		return problems, nil
+	}
+	var hashes []holdfast.EmailHash
+	for _, address := range addresses {
+		hashes = append(hashes, c.Vault.EmailHash(name, address))
+	}
+	records, err := c.customers().ReadAll(c, name, hashes)
+	for i := range records {
+		problems[i] = c.emailProblemOf(&records[i])
+	}
+	return problems, err
+}
+
+// emailProblemsOfPersons is emailProblemsOf in the organization of the call's event.
+func (c *Call) emailProblemsOfPersons(persons []person.Person) ([]string, error) {
+	var addresses []email.Address
+	for _, p := range persons {
+		addresses = append(addresses, p.Email)
+	}
+	return c.emailProblemsOf(c.Event.Spec.Organization, addresses)
+}
+
+// recipientsOf is personsOf, with the problem of each.
+func (c *Call) recipientsOf(ids []holdfast.HoldID) (_ []person.Person, problems []string, _ error) {
+	persons, err := c.personsOf(ids)
+	if err != nil {
+		return nil, nil, err
+	}
+	problems, err = c.emailProblemsOfPersons(persons)
 	return persons, problems, err
 }
 
-// complaintBefore reports whether an address had reported spam by some time.
-func (p *emailProblems) complaintBefore(address holdfast.EmailHash, at time.Time) bool {
-	return slices.ContainsFunc(p.all, func(problem organization.EmailProblem) bool {
-		return problem.Complaint && problem.Address == address && problem.AtMs <= at.UnixMilli()
-	})
+// purchaseProblems has what the history of a purchase says of problems that its shard does not know.
+type purchaseProblems struct {
+	buyer  customer.Record
+	listed []organization.EmailProblem // the organization's, with those of its transfers
+	now    time.Time
+}
+
+func (p *purchaseProblems) read(c *Call, purchase *ordersummary.Purchase) error {
+	name := c.Event.Spec.Organization
+	p.now = c.now()
+	return parallel.Do(
+		func() (err error) {
+			p.buyer, err = c.customers().Read(c, name, purchase.Summaries[0].EmailHash)
+			return err
+		},
+		func() (err error) {
+			p.listed, err = conn.AskDirectory(c, c.Client, query.EmailProblems, query.EmailProblemsRequest{Organization: name})
+			return err
+		})
+}
+
+// hadComplained reports whether the buyer had reported spam by some time.
+func (p *purchaseProblems) hadComplained(at time.Time) bool {
+	return p.buyer.ComplainedMs != 0 && p.buyer.ComplainedMs <= at.UnixMilli()
 }
 
 // addTo adds the buyer's complaint, and the bounces of emails about transfers, to the history of a purchase.
-func (p *emailProblems) addTo(history *organizer.History, purchase *ordersummary.Purchase) {
-	order := purchase.Summaries[0]
-	for _, problem := range p.all {
-		entry := organizer.HistoryEntry{At: time.UnixMilli(problem.AtMs).UTC()}
-		switch {
-		case problem.Complaint && problem.Address == order.EmailHash:
-			entry.Kind = "email_complaint"
-		case purchase.Summary(problem.Transfer) != nil:
-			entry.Kind = "friend_email_bounced"
-		default:
-			continue
-		}
-		entry.Text = historyTexts[entry.Kind]
+func (p *purchaseProblems) addTo(history *organizer.History, purchase *ordersummary.Purchase) {
+	add := func(kind string, atMs int64) {
+		entry := organizer.HistoryEntry{At: time.UnixMilli(atMs).UTC(), Kind: kind, Text: historyTexts[kind]}
 		at := len(history.Items)
 		for at > 0 && history.Items[at-1].At.After(entry.At) {
 			at--
 		}
 		history.Items = slices.Insert(history.Items, at, entry)
+	}
+	if p.buyer.ComplainedMs != 0 {
+		add("email_complaint", p.buyer.ComplainedMs)
+	}
+	for _, problem := range p.listed {
+		if purchase.Summary(problem.Transfer) != nil && !problem.HasExpired(p.now.UnixMilli()) {
+			add("friend_email_bounced", problem.AtMs)
+		}
 	}
 }

@@ -66,10 +66,13 @@ func (c *Call) entrants(in *organizer.BallotRequest, request query.EntrantsReque
 		ids = append(ids, e.ID)
 	}
 	persons, problems, err := c.recipientsOf(ids)
+	if err != nil {
+		return list, err
+	}
 	list.Items = []organizer.Entrant{}
 	for i := range page.Entrants {
 		entrant := describeEntrant(&page.Entrants[i], persons[i].Email)
-		entrant.EmailProblem = problems.of(persons[i].Email)
+		entrant.EmailProblem = problems[i]
 		list.Items = append(list.Items, entrant)
 	}
 	return list, err

@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
@@ -84,16 +83,18 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 	if id, err := holdfast.ParseOrderID(in.Order); err == nil {
 		readscope.Ahead(c, func() { _, _ = c.historyOf(c.Event.EventRef, id) })
 	}
-	var p pagedata.OpenedPurchase
-	problems := c.emailProblemsOf(c.Event.Spec.Organization)
-	err = parallel.Do(problems.read, func() (err error) {
-		p, err = c.openPurchase(c.finder(), in.Order)
-		return err
-	})
+	p, err := c.openPurchase(c.finder(), in.Order)
 	if err != nil {
 		return out, err
 	}
-	entries, err := c.purchaseHistory(&p.Purchase)
+	var problems purchaseProblems
+	var entries []purchaseEntry
+	err = parallel.Do(
+		func() error { return problems.read(c, &p.Purchase) },
+		func() (err error) {
+			entries, err = c.purchaseHistory(&p.Purchase)
+			return err
+		})
 	for i, x := range entries {
 		o := x.order.Order
 		layout := x.order.Layout
@@ -107,7 +108,7 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 		if x.Kind == holdfast.HistoryBooked {
 			entry.Kind = x.Ledger.String()
 		}
-		if x.Kind == holdfast.HistoryEmailSent && x.Email.StopsAfterComplaint() && problems.complaintBefore(o.EmailHash, x.At) {
+		if x.Kind == holdfast.HistoryEmailSent && x.Email.StopsAfterComplaint() && problems.hadComplained(x.At) {
 			entry.Kind = "email_suppressed"
 		}
 		entry.Text = cmp.Or(historyTexts[entry.Kind], strings.ReplaceAll(entry.Kind, "_", " "))

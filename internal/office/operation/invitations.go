@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/organization"
@@ -37,17 +36,19 @@ func init() {
 }
 
 func listInvitations(c *Call, _ *organizer.None) (organizer.InvitationList, error) {
-	var all []organization.Invitation
-	problems := c.emailProblemsOf(c.User.Organization)
-	err := parallel.Do(problems.read, func() (err error) {
-		all, err = conn.AskDirectory(c, c.Client, query.Invitations, query.UsersRequest{Organization: c.User.Organization})
-		return err
-	})
+	all, err := conn.AskDirectory(c, c.Client, query.Invitations, query.UsersRequest{Organization: c.User.Organization})
+	if err != nil {
+		return organizer.InvitationList{}, err
+	}
+	addresses := make([]email.Address, len(all))
+	for i := range all {
+		addresses[i], _ = email.Parse(all[i].User.Email) // the zero address has no problem
+	}
+	problems, err := c.emailProblemsOf(c.User.Organization, addresses)
 	list := organizer.InvitationList{Items: []organizer.Invitation{}}
-	for _, i := range all {
-		invitation := c.invitationOf(i)
-		address, _ := email.Parse(i.User.Email) // the zero address has no problem
-		invitation.EmailProblem = problems.of(address)
+	for i := range all {
+		invitation := c.invitationOf(all[i])
+		invitation.EmailProblem = problems[i]
 		list.Items = append(list.Items, invitation)
 	}
 	return list, err

@@ -50,12 +50,15 @@ func listWaitlist(c *Call, in *organizer.WaitlistRequest) (list organizer.Waitli
 		ids = append(ids, entry.Offer)
 	}
 	persons, problems, err := c.recipientsOf(ids)
+	if err != nil {
+		return list, err
+	}
 	for i, entry := range page.Entries {
 		list.Items = append(list.Items, organizer.WaitlistEntry{
 			Entry:        strconv.FormatUint(entry.Number, 10),
 			Position:     int(from) + i + 1,
 			Email:        persons[i].Email.String(),
-			EmailProblem: problems.of(persons[i].Email),
+			EmailProblem: problems[i],
 			Tickets:      entry.Tickets,
 			Group:        groupID(&entry.Traits, holdfast.Mailbox),
 			NetworkGroup: groupID(&entry.Traits, holdfast.Network),

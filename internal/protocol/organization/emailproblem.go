@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// EmailProblemsMax limits the bounces and complaints of one organization. Beyond it the oldest bounce is dropped, or
-	// else the oldest complaint.
+	// EmailProblemsMax limits an organization's list of bounced transfers, which at cluster version 1 has its other problems too.
+	// Beyond it the oldest bounce is dropped, or else the oldest complaint.
 	EmailProblemsMax = 10_000
 	// BounceLifeMs is how long a bounce counts, because a mailbox can recover. A complaint has no end.
 	BounceLifeMs = 90 * 24 * 3600 * 1000

@@ -326,7 +326,8 @@ type WebhooksRequest struct {
 	Deliveries   bool
 }
 
-// EmailProblemsRequest asks for the bounces and complaints of an organization, or only for those of one address.
+// EmailProblemsRequest asks for the bounces and complaints of one address, or for the organization's list: see
+// organization.EmailProblemsMax.
 type EmailProblemsRequest struct {
 	Organization string
 	Address      holdfast.EmailHash

@@ -121,6 +121,9 @@ var answers = query.Table(
 		}),
 
 	query.Answer(query.EmailProblems, (*Machine).emailProblems),
+	query.Answer(query.Customers, (*Machine).readCustomers),
+	query.Answer(query.CustomerPage, (*Machine).customerPage),
+	query.Answer(query.UnconvertedEvents, (*Machine).unconvertedEvents),
 	query.Answer(query.Bank, (*Machine).bankSummary),
 	query.Answer(query.BankEntries, (*Machine).bankEntries),
 	query.Answer(query.RefundFiles, (*Machine).refundFiles),

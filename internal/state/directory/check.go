@@ -107,5 +107,6 @@ func (m *Machine) Check() []Violation {
 	m.checkSessions(broken)
 	m.checkOrganizations(broken)
 	m.checkRecords(broken)
+	m.checkCustomers(broken)
 	return found
 }

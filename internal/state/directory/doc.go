@@ -1,5 +1,6 @@
 // Package directory is the state machine of shard 0. It assigns an id and a shard to each event. It also stores what
-// belongs to no single event: the list of shards, the frontends' public keys, and the organizations with their staff.
+// belongs to no single event: the list of shards, the frontends' public keys, and the organizations with their staff
+// and their customers.
 // Like package fsm it has no I/O, clock, goroutines or randomness: replicas that applied the same log entries have the same
 // state.
 //

@@ -49,6 +49,7 @@ func (m *Machine) Usage() []holdfast.Usage {
 		{Limit: "users", Used: int64(len(m.users)), Max: holdfast.UsersMax},
 		{Limit: "organizations", Used: int64(len(m.organizations)), Max: holdfast.OrganizationsMax},
 		{Limit: "profile_bytes", Used: int64(m.recordsBytes), Max: AllRecordsBytesMax},
+		{Limit: "customer_bytes", Used: int64(m.customersBytes), Max: AllCustomersBytesMax},
 		{Limit: "frontend_keys", Used: int64(len(m.keys)), Max: holdfast.FrontendKeysMax},
 	}
 	for i, events := range m.eventsPerShard {
@@ -65,6 +66,12 @@ func (m *Machine) Usage() []holdfast.Usage {
 	for _, r := range m.records {
 		u := holdfast.Usage{Limit: "translation_bytes", Of: r.Public.Organization,
 			Used: int64(translationBytes(r.Public.Translations)), Max: organization.TranslationsBytesMax}
+		if u.IsNotable() {
+			all = append(all, u)
+		}
+	}
+	for _, t := range m.customers {
+		u := holdfast.Usage{Limit: "customers", Of: t.organization, Used: int64(t.records.Len()), Max: organization.CustomersMax}
 		if u.IsNotable() {
 			all = append(all, u)
 		}

@@ -76,6 +76,10 @@ type Machine struct {
 	cluster       cluster
 	endedSessions []organization.Session // see sessions.go; copied on every change
 
+	customers       []*customerTable // sorted by organization; none is empty
+	customersBytes  int              // the sum of their bytes
+	customerUpgrade customerUpgrade
+
 	// The next six fields are derived from the list of events and their shards (assignments).
 	byName                map[string]holdfast.EventID
 	dates                 map[string][]holdfast.EventID // of each show, by nameKey; without deleted ones
@@ -120,8 +124,12 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	m.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
 	isNewDay := e.WallMs/organization.DayMs > m.wallMs/organization.DayMs
 	m.wallMs = max(m.wallMs, e.WallMs)
+	if e.ClusterVersion >= 2 && !m.customerUpgrade.HasBegun {
+		m.beginCustomerUpgrade()
+	}
 	if isNewDay {
 		m.expireBankRecords()
+		m.expireBounces()
 	}
 
 	rest := e.Commands

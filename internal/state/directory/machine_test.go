@@ -2,6 +2,7 @@ package directory
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -30,6 +31,7 @@ type driver struct {
 	t       testing.TB
 	m       *Machine
 	entries [][]byte
+	version uint8 // the cluster version; 0 means the newest
 }
 
 func (d *driver) apply(cmds ...command.Command) []command.Result {
@@ -38,7 +40,8 @@ func (d *driver) apply(cmds ...command.Command) []command.Result {
 	for _, c := range cmds {
 		packed = command.Append(packed, c)
 	}
-	entry := command.FinishLogEntry(append(command.BeginLogEntry(nil), packed...), 1000,
+	begun := command.BeginLogEntryAtVersion(nil, cmp.Or(d.version, command.ClusterVersion))
+	entry := command.FinishLogEntry(append(begun, packed...), 1000,
 		1_700_000_000_000+int64(len(d.entries)), len(cmds))
 	d.entries = append(d.entries, entry)
 	out := command.Output{WantResults: true}

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/organization"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // A snapshot has this layout, with little-endian integers:
@@ -26,6 +27,7 @@ import (
 //	"HFDR" | format uint32 | shards uint32 | index uint64 | clock µs uint64 | wall ms int64 | count uint32
 //	count × (shard uint16 | migrations uint16 | state uint8 | bytes uint32 | content)
 //	bytes uint32 | the struct snapshotTables, in CBOR
+//	the customers that it announces: see customerTable.encoded
 //	crc32c uint32, over everything before it
 //
 // The content of an unfinished event is its encoded first spec. That of any other is its name, its organization and its
@@ -59,11 +61,20 @@ type StateView struct {
 	cluster       cluster
 	endedSessions []organization.Session
 	auditArchive  auditlog.Archive
+
+	customers       []*customerTable
+	customerUpgrade customerUpgrade
+	pin             *container.Pin
 }
 
 // StateView returns the current state. It shares the machine's slices, whose elements the machine never modifies in
 // place.
 func (m *Machine) StateView() *StateView {
+	pin := new(container.Pin)
+	var customers []*customerTable
+	for _, t := range m.customers {
+		customers = append(customers, t.freeze(pin))
+	}
 	return &StateView{
 		shardCount:  m.shardCount,
 		index:       m.index,
@@ -81,6 +92,10 @@ func (m *Machine) StateView() *StateView {
 		cluster:       m.cluster,
 		endedSessions: m.endedSessions,
 		auditArchive:  m.auditArchive.Freeze(),
+
+		customers:       customers,
+		customerUpgrade: m.customerUpgrade,
+		pin:             pin,
 	}
 }
 
@@ -90,8 +105,8 @@ func (v *StateView) Index() uint64 { return v.index }
 // Clock returns the hold clock at the time when the view was taken.
 func (v *StateView) Clock() holdfast.Clock { return v.clock }
 
-// Release does nothing, because this view holds no resources.
-func (v *StateView) Release() {}
+// Release lets the machine change its customers in place again. The view must not be used afterwards.
+func (v *StateView) Release() { v.pin.Release() }
 
 // Digest returns the SHA-256 of the snapshot.
 func (v *StateView) Digest() [32]byte {
@@ -134,8 +149,18 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 	tables := codec.Append(nil,
 		&snapshotTables{Keys: v.keys, Users: v.users, Audit: v.audit, AddedShards: v.addedShards,
 			Organizations: v.organizations, TicketSalt: v.ticketSalt, Records: v.records, Cluster: v.cluster,
-			EndedSessions: v.endedSessions, AuditArchive: v.auditArchive.Encode()})
+			EndedSessions: v.endedSessions, AuditArchive: v.auditArchive.Encode(),
+			Customers: v.storedCustomers(), CustomerUpgrade: v.customerUpgrade})
 	b = append(binary.LittleEndian.AppendUint32(b, uint32(len(tables))), tables...)
+	for _, t := range v.customers {
+		for part := range t.encoded {
+			if b = append(b, part...); len(b) >= 64<<10 {
+				if err := flush(); err != nil {
+					return total, err
+				}
+			}
+		}
+	}
 	if err := flush(); err != nil {
 		return total, err
 	}
@@ -276,6 +301,9 @@ type snapshotTables struct {
 	Cluster       cluster                 `cbor:"30,keyasint,omitzero"`
 	EndedSessions []organization.Session  `cbor:"40,keyasint,omitempty"`
 	AuditArchive  []byte                  `cbor:"41,keyasint,omitempty"`
+
+	Customers       []storedCustomers `cbor:"45,keyasint,omitempty"`
+	CustomerUpgrade customerUpgrade   `cbor:"46,keyasint,omitzero"`
 }
 
 // tablesBytesMax is more than the tables can take. A key, a user, an organization, a removal, an ended session and a
@@ -316,6 +344,12 @@ func (m *Machine) restoreTables(in *checksumReader) error {
 	m.records = tables.Records
 	m.cluster = tables.Cluster
 	m.endedSessions = tables.EndedSessions
+	m.customerUpgrade = tables.CustomerUpgrade
+	for _, stored := range tables.Customers {
+		if err := m.restoreCustomers(in, stored); err != nil {
+			return err
+		}
+	}
 	for _, r := range m.records {
 		r.bytes = r.size()
 		m.recordsBytes += r.bytes
@@ -329,6 +363,7 @@ func (m *Machine) restoreTables(in *checksumReader) error {
 	m.checkSessions(broken)
 	m.checkOrganizations(broken)
 	m.checkRecords(broken)
+	m.checkCustomers(broken)
 	m.checkShards(broken)
 	m.checkCluster(broken)
 	return err

@@ -4,15 +4,16 @@ import (
 	"context"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/organization"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -61,15 +62,52 @@ func (c Campaign) Values() (values [len(CampaignFields)]string) {
 	return values
 }
 
-// Consent is a buyer's opt-in to marketing. It is zero if they have given none. The shard knows whether it was withdrawn: see
-// holdfast.Order.ConsentWithdrawnAt.
+// Consent is the box for marketing that a buyer has ticked at a checkout. It is zero if they have not. Whether they are on the
+// mailing list is in their record: see package customer.
 type Consent struct {
 	AtMs    int64  // Unix milliseconds
 	Wording string // of the box that they have ticked, in their language
+	Basis   ConsentBasis
 }
 
-// wordingBytesMax has room for the label of any question.
-const wordingBytesMax = utf8.UTFMax * 255
+// ConsentBasis says whether a ticked box counts without a confirmation. The values are stored.
+type ConsentBasis string
+
+const (
+	Unconfirmed ConsentBasis = ""
+	SignedIn    ConsentBasis = "s" // the buyer had shown that the address is theirs
+	FromV010    ConsentBasis = "1" // v0.1.0 did not ask for a confirmation
+)
+
+// packTime returns the time, a space and the basis. v0.1.0 stores only the time, and reads anything else as no consent.
+func (c Consent) packTime() string {
+	switch {
+	case c.AtMs == 0:
+		return ""
+	case c.Basis == FromV010:
+		return strconv.FormatInt(c.AtMs, 10)
+	}
+	return strconv.FormatInt(c.AtMs, 10) + " " + string(c.Basis)
+}
+
+func (c *Consent) unpackTime(packed string) {
+	ms, basis, hasBasis := strings.Cut(packed, " ")
+	c.AtMs, _ = strconv.ParseInt(ms, 10, 64) // it is empty without a consent
+	c.Basis = ConsentBasis(basis)
+	if c.AtMs != 0 && !hasBasis {
+		c.Basis = FromV010
+	}
+}
+
+// OwnConsent returns p.Consent, unless p has no address or it was changed. The new address may be another person's.
+func (p Person) OwnConsent() Consent {
+	if p.Email.IsZero() || !p.PreviousEmail.IsZero() {
+		return Consent{}
+	}
+	return p.Consent
+}
+
+const wordingBytesMax = organization.ConsentWordingBytesMax
 
 // ConsentIn returns the consent that some answers give now. translate returns a label as the buyer has read it.
 func ConsentIn(answers Answers, spec *eventspec.Spec, translate func(string) string, now time.Time) Consent {

@@ -16,7 +16,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -167,10 +166,7 @@ func (p *Person) texts(mail, previousEmail, consentTime *string) []*string {
 
 func (p Person) pack() []byte {
 	b := binary.LittleEndian.AppendUint16([]byte{plaintextVersion}, p.TicketVersionMin)
-	consentTime := ""
-	if p.Consent.AtMs != 0 {
-		consentTime = strconv.FormatInt(p.Consent.AtMs, 10)
-	}
+	consentTime := p.Consent.packTime()
 	for _, text := range p.texts(new(p.Email.String()), new(p.PreviousEmail.String()), &consentTime) {
 		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(*text))), *text...)
 	}
@@ -211,7 +207,7 @@ func unpack(b []byte) (p Person, err error) {
 	}
 	// An address that was stored under other rules counts as none. The order must stay usable, and staff can correct it.
 	p.Email, _ = email.Parse(mail)
-	p.Consent.AtMs, _ = strconv.ParseInt(consentTime, 10, 64)
+	p.Consent.unpackTime(consentTime)
 	p.PreviousEmail, _ = email.Parse(previousEmail)
 	return p, nil
 }

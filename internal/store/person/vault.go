@@ -69,7 +69,7 @@ func (v *Vault) Encrypt(
 	return v.EncryptWith(stored, p)
 }
 
-// EncryptWith is Encrypt with a key that NewKey has stored. Use each key once.
+// EncryptWith is Encrypt with a key that NewKey has stored. Use each key for one person only.
 func (v *Vault) EncryptWith(stored holdfast.PersonKey, p Person) (blob []byte, err error) {
 	if p, err = cleanBuyer(p); err != nil {
 		return nil, err
@@ -147,15 +147,20 @@ func (v *Vault) unseal(purpose string, event holdfast.EventID, stored holdfast.P
 func (v *Vault) Decrypt(
 	ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, blob []byte,
 ) (Person, error) {
-	wanted, err := keyRefOf(hold, blob)
-	if err != nil {
-		return Person{}, err
-	}
-	stored, err := v.keys.PersonKey(ctx, hold, wanted.Salt)
+	stored, err := v.KeyOf(ctx, hold, blob)
 	if err != nil {
 		return Person{}, err
 	}
 	return v.open(event, stored, blob)
+}
+
+// KeyOf returns the key that has encrypted blob. Its errors are those of Store.PersonKey.
+func (v *Vault) KeyOf(ctx context.Context, hold holdfast.HoldID, blob []byte) (holdfast.PersonKey, error) {
+	wanted, err := keyRefOf(hold, blob)
+	if err != nil {
+		return wanted, err
+	}
+	return v.keys.PersonKey(ctx, hold, wanted.Salt)
 }
 
 // DecryptPage returns the buyer of each order in the page, fetching all keys in one request. An entry is the zero

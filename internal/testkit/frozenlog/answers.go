@@ -358,6 +358,11 @@ func (r *reader) readDirectory(m *directory.Machine, log *Log) error {
 		case *command.PutSeatingPlan:
 			request := query.VenueRequest{Organization: c.Organization, Slug: c.Slug, Plan: c.Plan.Name}
 			ask(r, query.SavedPlan, request, c.Organization, c.Slug, c.Plan.Name)
+		case *command.PutCustomer:
+			request := query.CustomersRequest{Organization: c.Organization, Addresses: []holdfast.EmailHash{c.Address}}
+			ask(r, query.Customers, request, c.Organization, c.Address)
+			ask(r, query.CustomerPage, query.CustomerPageRequest{Organization: c.Organization}, c.Organization)
+			ask(r, query.UnconvertedEvents, none)
 		case *command.RecordEmailProblem:
 			request := query.EmailProblemsRequest{Organization: c.Organization, Address: c.Address}
 			ask(r, query.EmailProblems, request, c.Organization, c.Address)

@@ -32,6 +32,7 @@ func directoryRun(t *testing.T) *Run {
 	s.webhooksAndEmails()
 	s.rehearsals()
 	s.bank()
+	s.customers()
 	return &Run{Name: "directory", Logs: []*Log{s.log}}
 }
 
@@ -152,6 +153,21 @@ func (s *directoryScript) webhooksAndEmails() {
 			Delivery: organization.Delivery{Message: "msg_2", AtMs: startMs + 1, Delivered: true, Result: "200"}},
 		&command.RecordEmailProblem{Organization: "acme", Address: holdfast.EmailHash{8}, Complaint: true},
 		&command.RecordEmailProblem{Organization: "acme", Address: holdfast.EmailHash{9}, Transfer: holdfast.OrderID{7}},
+	)
+}
+
+func (s *directoryScript) customers() {
+	consent := organization.Consent{GivenMs: startMs, ConfirmedMs: startMs + 1, Wording: "Send me news", Event: "gala",
+		Order: holdfast.OrderID{7}, Person: []byte("person"), Key: holdfast.HoldID{3}}
+	for _, address := range []holdfast.EmailHash{{10}, {11}} {
+		s.send(frontend, &command.PutCustomer{Organization: "acme", Address: address, ConfirmedMs: startMs + 1, WithdrawnMs: startMs,
+			Consent: []organization.Consent{consent}})
+	}
+	s.expect(holdfast.CustomerChanged, frontend, &command.PutCustomer{Organization: "acme", Address: holdfast.EmailHash{11}, Erase: true})
+	s.send(frontend,
+		&command.PutCustomer{Organization: "acme", Address: holdfast.EmailHash{11}, Erase: true, KnownKey: consent.Key,
+			Action: "erase", Author: owner},
+		&command.PutCustomer{ConvertedFrom: 1},
 	)
 }
 

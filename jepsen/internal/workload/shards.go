@@ -72,6 +72,7 @@ func (s *script) setUpOrganization() {
 		&command.PutWebhook{Organization: name, Secret: organization.EncryptedSecret{1},
 			Webhook: organization.Webhook{ID: "hook", URL: "https://example.invalid"}},
 		&command.RecordEmailProblem{Organization: name, Address: holdfast.EmailHash{1}, Complaint: true},
+		&command.PutCustomer{Organization: name, Address: holdfast.EmailHash{2}, ConfirmedMs: 1},
 		&command.RecordDelivery{Organization: name, Webhook: "hook", Delivery: organization.Delivery{Message: "one"}},
 		&command.PutWebhook{Organization: name, Webhook: organization.Webhook{ID: "hook"}},
 		&command.PutPaymentAccount{Account: organization.PaymentAccount{Organization: name, ID: "acct_gone"}},
