@@ -35,7 +35,9 @@ func init() {
 	onSite["payment link"] = paymentLink
 	onSite["unsubscribe link"] = unsubscribeLink
 	onSite["order link"] = orderLink
-	onSite[`link of "Find my order"`] = foundLink
+	onSite["link on My tickets"] = foundLink
+	onSite["link to My tickets"] = myTicketsLink
+	onSite["customer's session"] = customersSession
 	onSite["confirmation code"] = confirmationCode
 	onSite["friend's transfer link"] = friendsTransfer
 	onSite["friend's ticket link"] = friendsTicket
@@ -481,14 +483,58 @@ func orderLink(s *site) credential {
 		works:        func(secret string) bool { return s.getsTickets(p.link(secret)) },
 		never:        p.onlyShowing(p.token),
 		endings:      p.linkEndings(),
-		alsoOpenedBy: []string{`link of "Find my order"`},
+		alsoOpenedBy: []string{"link on My tickets"},
+	}
+}
+
+// signedInAs returns a new browser that has signed in to My tickets, and wants to be remembered.
+func (s *site) signedInAs(address string) *browser {
+	b := s.newBrowser()
+	b.press("/find", "/find", "email", address, "remember", "yes")
+	b.press("/find", "/find", "action", "code", "code", s.emailedCode(address))
+	return b
+}
+
+func myTicketsLink(s *site) credential {
+	address := s.newAddress()
+	s.newBrowser().press("/find", "/find", "email", address)
+	token := s.tokenOf(s.emailedLink(address))
+	return credential{
+		secret: token,
+		works: func(secret string) bool {
+			b := s.newBrowser()
+			b.press("/find", "/find/link", "t", secret)
+			return b.cookies[server.CookieCustomer] != ""
+		},
+		never: map[string]func() bool{"signing another browser in without asking": func() bool {
+			b := s.newBrowser()
+			b.get("/find/link?t=" + token)
+			return b.cookies[server.CookieCustomer] != ""
+		}},
+		endings: s.onlyNewSecret(),
+	}
+}
+
+func customersSession(s *site) credential {
+	p := s.buy()
+	session := s.signedInAs(p.address).cookies[server.CookieCustomer]
+	shows := func(session string, p *purchase) bool {
+		return strings.Contains(s.with(server.CookieCustomer, session).get("/find").body, p.id.String())
+	}
+	return credential{
+		secret: session,
+		works:  func(secret string) bool { return shows(secret, p) },
+		never: map[string]func() bool{
+			"another person's order": func() bool { return shows(session, s.buy()) },
+			"changing the address":   func() bool { return p.readdresses(s.with(server.CookieCustomer, session), p.link(p.token)) },
+		},
+		endings: p.linkEndings(),
 	}
 }
 
 func foundLink(s *site) credential {
 	p := s.buy()
-	s.newBrowser().press("/find", "/find", "email", p.address)
-	token := s.tokenOf(s.emailedLink(p.address))
+	token := s.find(s.signedInAs(p.address).get("/find").body, `href="/o/ord_\w+\?t=([^"]+)"`)
 	c := credential{
 		secret:       token,
 		works:        func(secret string) bool { return s.getsTickets(p.link(secret)) },

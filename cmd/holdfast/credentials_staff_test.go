@@ -111,7 +111,7 @@ func staffsOrderLink(s *site) credential {
 		works:        func(secret string) bool { return s.newBrowser().get(p.link(secret).page("")).ok() },
 		never:        p.onlyShowing(token),
 		endings:      map[string]func(){"a new address from staff": p.changeAddress, "a new secret": s.replaceSecret},
-		alsoOpenedBy: []string{"order link", `link of "Find my order"`},
+		alsoOpenedBy: []string{"order link", "link on My tickets"},
 	}
 	c.never["a lasting link"] = func() bool { return p.leaksLink(token) }
 	c.never["ticket codes"] = func() bool {

@@ -42,7 +42,7 @@ func TestOrdersOfAnOffloadedEventStillWork(t *testing.T) {
 	buyer.awaitText(link, "Your order was refunded")
 	buyer.awaitText("/find", "Send me the link")
 	buyer.submit("/find", url.Values{"email": {"zorblax1@example.org"}}, "Check your email")
-	awaitEmail(t, s.emails, "zorblax1@example.org", "Your orders")
+	awaitEmail(t, s.emails, "zorblax1@example.org", "Sign in to My tickets")
 	mustContain(t, s.must("order", "list", "gig", "--master-keys-file", keys), order, "Zoë")
 	s.checkBooksAndPrivacy()
 	if e, err := s.client.Event(t.Context(), client.Named("gig")); err != nil || !e.Offloaded {

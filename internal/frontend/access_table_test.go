@@ -381,6 +381,20 @@ var accessTable = map[string]access{
 		signedIn: public(200),
 		form:     url.Values{"email": {details.Email}},
 	},
+	"GET /find/link":      everybody(refused(303)),
+	"POST /find/link":     {stranger: refused(403), other: refused(303), signedIn: refused(303), form: noFields},
+	"POST /find/sign-out": {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},
+
+	"GET /api/v1/my-tickets":               everybody(refused(401)),
+	"POST /api/v1/my-tickets/sign-in/code": everybody(refused(400)),
+	"POST /api/v1/my-tickets/sign-in": {
+		stranger: own(200),
+		other:    own(200),
+		signedIn: own(200),
+		body: func(*accessTest, *seatOwner) any {
+			return map[string]string{"email": strings.ToLower(rand.Text()) + "@example.org"}
+		},
+	},
 
 	"GET /signin/oidc":          everybody(refused(404)), // no sign-in provider is configured
 	"GET /signin/oidc/callback": everybody(refused(403)),

@@ -32,7 +32,7 @@ func TestSubaddressesShareTheLimitOfTheirMailbox(t *testing.T) {
 	}
 }
 
-// Whatever a limit allows for one address, its subaddresses together get no more. Mailer.AllowSearch says why it differs.
+// Whatever a limit allows for one address, its subaddresses together get no more.
 func TestEveryLimitOnEmailsCountsSubaddressesTogether(t *testing.T) {
 	m := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve(webtest.WithEmail(&webtest.Mailbox{}), webtest.WithPersons).Mailer()
 	var order holdfast.OrderID // another for each transfer, so that only the address limits them
@@ -83,7 +83,6 @@ func TestLimitsOnEmailsToOneMailboxAreIndependent(t *testing.T) {
 	m := webtest.NewCluster(t, webtest.VenueSpec("evening")).Serve(webtest.WithEmail(&webtest.Mailbox{}), webtest.WithPersons).Mailer()
 	to := email.MustParse("ada@mail.example")
 	limits := map[string]func() (time.Duration, bool){
-		"searches":            func() (time.Duration, bool) { return m.AllowSearch(to) },
 		"invitations of acme": func() (time.Duration, bool) { return m.AllowInvitation("acme", to) },
 		"invitations of bolt": func() (time.Duration, bool) { return m.AllowInvitation("bolt", to) },
 		"corrections":         func() (time.Duration, bool) { return m.AllowTo(mailer.AddressChange, to) },

@@ -40,7 +40,6 @@ func (s *Server) Open(ctx context.Context) error {
 	s.wg.Go(func() { s.bots.WatchCaptcha(s.ctx) })
 	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, admissionRate, s.gate.Load) })
 	s.wg.Go(s.runGate)
-	s.wg.Go(func() { s.orders.RunSearches(s.ctx) })
 	s.wg.Go(func() { s.checkout.WatchOverduePayments(s.ctx) })
 	s.wg.Go(func() { s.mailer.Run(s.ctx) })
 	if pacer, ok := s.cfg.Email.(*mail.Pacer); ok {

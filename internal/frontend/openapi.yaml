@@ -344,6 +344,38 @@ paths:
       responses:
         "200": {description: The state of the payment, content: {application/json: {schema: {$ref: "#/components/schemas/Confirmation"}}}}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/my-tickets/sign-in:
+    parameters: [{$ref: "#/components/parameters/organization"}]
+    post:
+      operationId: postCustomerSignIn
+      summary: Email the code that opens My tickets
+      description: The answer is the same for every address. The code works for 30 minutes.
+      security: []
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerSignIn"}}}}
+      responses:
+        "200": {description: The email is sent, content: {application/json: {schema: {$ref: "#/components/schemas/EmailConfirmation"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/my-tickets/sign-in/code:
+    post:
+      operationId: postCustomerCode
+      summary: Sign in to My tickets with the code from the email
+      security: []
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EmailConfirmationCode"}}}}
+      responses:
+        "200": {description: The session, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerSession"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/my-tickets:
+    parameters:
+      - {$ref: "#/components/parameters/organization"}
+      - {name: date, in: query, description: "only the event with this id, which may be past", schema: {type: string}}
+      - {name: skip, in: query, description: "with `date`, the `skip` of the previous answer", schema: {type: integer}}
+    get:
+      operationId: getMyTickets
+      summary: All that a customer has bought or holds
+      security: [{customer: []}]
+      responses:
+        "200": {description: The dates with their tickets, content: {application/json: {schema: {$ref: "#/components/schemas/MyTickets"}}}}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/orders/{order}:
     parameters:
       - {$ref: "#/components/parameters/order"}
@@ -598,6 +630,11 @@ components:
       in: header
       name: Authorization
       description: '"Visitor SECRET" or "Queue TOKEN". Browsers send cookies instead.'
+    customer:
+      type: apiKey
+      in: header
+      name: Authorization
+      description: '"Customer SESSION". With the token of one of the customer''s orders, it also replaces the code of `verification`.'
     shopKey:
       type: apiKey
       in: header
@@ -610,6 +647,7 @@ components:
       description: With a shop's key, the IP address of the buyer. The limits of a network then count that address.
   parameters:
     event: {name: event, in: path, required: true, description: an event's name or number, schema: {type: string}}
+    organization: {name: organization, in: query, description: "the name of the organization; not needed if the site has only one", schema: {type: string}}
     ballot: {name: phase, in: query, description: "the name of the ballot's phase; by default the current or next phase, or else the last ballot", schema: {type: string}}
     hold: {name: hold, in: path, required: true, description: "a hold's id, as hold_ and 32 hex digits", schema: {type: string}}
     order: {name: order, in: path, required: true, description: "an order's id, as ord_ and 32 hex digits. Below `tickets` and for `verification`, a friend who holds a ticket gives that ticket's id and their own token instead", schema: {type: string}}
@@ -1581,6 +1619,52 @@ components:
         url: {type: string, description: The holder's page. Its id and token also open the ticket in this API. It is missing if the ticket has gone back to the order's buyer.}
       type: object
       description: Accepted says where the new holder finds the ticket.
+    CustomerSignIn:
+      properties:
+        email: {type: string}
+        remember: {type: boolean, description: the session lasts for 180 days instead of 12 hours}
+      additionalProperties: false
+      type: object
+      required: [email]
+      description: CustomerSignIn asks for an email with the code that opens My tickets.
+    CustomerSession:
+      properties:
+        session: {type: string, description: 'send it as `Authorization: Customer …`'}
+        expires_ms: {type: integer}
+      type: object
+      required: [session, expires_ms]
+      description: CustomerSession has the session of a customer.
+    MyTickets:
+      properties:
+        email: {type: string}
+        name: {type: string, description: of their latest order when they signed in}
+        dates: {items: {$ref: '#/components/schemas/MyDate'}, type: array, description: 'The coming dates with the next first, and then the past ones with the latest first.'}
+      type: object
+      required: [email, dates]
+      description: MyTickets is what a customer has from one organization.
+    MyDate:
+      properties:
+        event: {type: string, description: its id}
+        name: {type: string}
+        title: {type: string}
+        starts_ms: {type: integer}
+        past: {type: boolean}
+        orders: {items: {$ref: '#/components/schemas/MyOrder'}, type: array, description: 'It is missing for a past date, and once the answer has 100. Ask for such a date by itself.'}
+        skip: {type: integer, description: 'the date has more orders: ask for it with this value'}
+      type: object
+      required: [event, name, title, past]
+      description: MyDate is an event for which a customer has bought, or was sent a ticket.
+    MyOrder:
+      properties:
+        id: {type: string, description: 'The order''s id, or that of a held ticket. With the token as `t`, it opens the rest of this API for an hour.'}
+        token: {type: string}
+        url: {type: string}
+        held: {type: boolean}
+        tickets: {$ref: '#/components/schemas/Tickets'}
+        receipts: {items: {type: string}, type: array, description: the url of each receipt and credit note}
+      type: object
+      required: [id, token, url, held, tickets]
+      description: MyOrder is an order of the customer, or one ticket that they hold in someone else's.
     DeviceLogin:
       properties:
         device: {type: string, description: opaque state that the client sends back while it waits}

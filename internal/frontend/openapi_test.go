@@ -81,6 +81,8 @@ var bodies = []namedBody{
 	{"Confirmation", checkouthttp.PaymentStatusResponse{}}, {"Order", orders.OrderResponse{}}, {"Tickets", orders.TicketsResponse{}},
 	{"Purchase", organizer.Purchase{}},
 	{"Transfer", orders.TransferRequest{}}, {"Accept", orders.AcceptRequest{}}, {"Accepted", orders.AcceptResponse{}},
+	{"CustomerSignIn", orders.CustomerSignInRequest{}}, {"CustomerSession", orders.CustomerSessionResponse{}},
+	{"MyTickets", orders.MyTicketsResponse{}}, {"MyDate", orders.MyDateResponse{}}, {"MyOrder", orders.MyOrderResponse{}},
 
 	{"DeviceLogin", staff.DeviceResponse{}}, {"DeviceLoginRequest", staff.DeviceRequest{}},
 	{"EmailLoginRequest", staff.EmailRequest{}}, {"EmailLogin", staff.EmailResponse{}}, {"EmailCode", staff.CodeRequest{}},

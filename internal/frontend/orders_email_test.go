@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// The "find my orders" form emails a link to each order, and its response does not reveal whether any exist. The cluster
+// My tickets has a link to each order, and its form does not reveal whether any exist. The cluster
 // must not store the buyer's address or name in plain text.
 func TestFindOrdersByEmailAddress(t *testing.T) {
 	t.Run("paid", func(t *testing.T) { findOrdersByEmailAddress(t, webtest.PricedSpec()) })
@@ -57,15 +57,11 @@ func findOrdersByEmailAddress(t *testing.T, spec eventspec.Spec) {
 	if strip(known, "ann@example.org") != strip(unknown, "bob@example.org") {
 		t.Errorf("the answers differ:\n%s\n%s", strip(known, ""), strip(unknown, ""))
 	}
-	webtest.Until(t, "the email is sent", func() bool { return len(box.All()) > 0 })
-	emails := box.All()
-	if len(emails) != 1 || !strings.HasPrefix(emails[0], "ann@example.org\n") ||
-		!strings.Contains(emails[0], "http://shop.test/o/ord_") {
-		t.Fatalf("got %q; want len(emails) = 1, emails[0] to begin with %q, emails[0] to contain %q",
-			emails, "ann@example.org\n", "http://shop.test/o/ord_")
+	linkOf := func(address string) string {
+		return webtest.NewBrowser(t).SignInToMyTickets(s, box, "/find", address).Find(`href="(/o/ord_\w+\?t=[^"]+)"`)
 	}
-	link := box.Link(0)
-	// The emailed link is valid for only an hour, so its page must not contain the order's permanent link.
+	link := linkOf("ann@example.org")
+	// That link is valid for only an hour, so its page must not contain the order's permanent link.
 	lasting := s.Config.Secret.OrderToken(g.Event.ID, webtest.MustOrder(t, k.Order), 0)
 	webtest.NewBrowser(t).Get(s, link).Want(200).WantNoText(lasting)
 	var order orders.OrderResponse
@@ -84,15 +80,9 @@ func findOrdersByEmailAddress(t *testing.T, spec eventspec.Spec) {
 		webtest.NewBrowser(t).Get(s, revoked).Want(410).WantText("address for this order was changed")
 		b.Get(s, revoked).Want(200) // the buyer's own browser still has access through its cookie
 	}
-	ask("anna@example.org")
-	webtest.Until(t, "the email is sent to the new address", func() bool { return len(box.All()) > 1 })
-	if emails := box.All(); !strings.HasPrefix(emails[1], "anna@example.org\n") {
-		t.Errorf("got %q, want emails[1] to begin with %q", emails, "anna@example.org\n")
-	}
-
-	link = box.Link(1)
+	link = linkOf("anna@example.org")
 	webtest.NewBrowser(t).Get(s, link).Want(200)
-	g.Clock.Advance(orders.FoundLinkLife + time.Second)
+	g.Clock.Advance(orders.MyLinkLife + time.Second)
 	webtest.NewBrowser(t).Get(s, link).Want(410).WantText("expired after one hour")
 	// If a temporary order link expires while its request is being served, the response must not contain the order's
 	// permanent link.
@@ -105,7 +95,7 @@ func findOrdersByEmailAddress(t *testing.T, spec eventspec.Spec) {
 		late.FormValue("t") {
 		t.Error("a link that has just expired was exchanged for another one")
 	}
-	if strings.Contains(ask("nonsense"), "Look into your email") {
+	if strings.Contains(ask("nonsense"), "Check your email") {
 		t.Error("an invalid address was accepted")
 	}
 }

@@ -95,16 +95,6 @@ func TestEachOrderOpensTheSamePurchase(t *testing.T) {
 	}
 	download := p.Dashboard(p.orders[3]).Find(`href="([^"]*)">Download as PDF`)
 	p.Owner.Get(p.Frontend, download).Want(200).WantText("/Count 4")
-
-	p.buyer.Form(p.Frontend, "/find", "/find", url.Values{"email": {"ann@example.org"}}).Want(200)
-	var emails []webtest.SentEmail
-	webtest.Until(t, "the links are emailed", func() bool {
-		emails, _ = p.Settle()
-		return len(emails) > 0
-	})
-	if text := emails[0].Message.Text; strings.Count(text, "/o/ord_") != 1 {
-		t.Errorf("the email should have one link:\n%s", text)
-	}
 }
 
 func TestALinkAloneGivesOutOnlyItsOwnTickets(t *testing.T) {
@@ -228,24 +218,4 @@ func TestThePageOffersAddOnsOnlyIfThereAreAny(t *testing.T) {
 	s := webtest.NewFullShop(t, withoutAddOns+webtest.WithoutFees)
 	b := webtest.NewBrowser(t)
 	b.Get(s.Frontend, s.Link(s.Buy(b, 1, "ann@example.org"))).WantText("Exchange or upgrade tickets").WantNoText("add-ons</a>")
-}
-
-func TestAFoundLinkOpensTheOrderWithTheMostValidTickets(t *testing.T) {
-	t.Parallel()
-	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees)
-	buyer := webtest.NewBrowser(t)
-	first := s.Buy(buyer, 3, "ann@example.org")
-	answer, _ := s.Change(buyer, first, checkouthttp.ChangeRequest{Tickets: []int{1, 3}, Tier: "Best"}, "pm_card_visa")
-	upgrade := answer.WantPayment("sold").Order
-	s.Settle()
-
-	buyer.Form(s.Frontend, "/find", "/find", url.Values{"email": {"ann@example.org"}}).Want(200)
-	var emails []webtest.SentEmail
-	webtest.Until(t, "the links are emailed", func() bool {
-		emails, _ = s.Settle()
-		return len(emails) > 0
-	})
-	if text := emails[0].Message.Text; strings.Count(text, "/o/ord_") != 1 || !strings.Contains(text, "/o/"+upgrade) {
-		t.Errorf("the email should have one link, to %s:\n%s", upgrade, text)
-	}
 }

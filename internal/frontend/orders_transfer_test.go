@@ -72,9 +72,7 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	}
 
 	// Bob finds the ticket again, is on the guest list, and transfers it.
-	b.Form(s, "/find", "/find", url.Values{"email": {"bob@example.org"}}).Want(200)
-	webtest.Until(t, "the link is emailed", func() bool { return len(w.Found.All()) > 0 })
-	b.Get(s, w.Found.Link(0)).WantText(held[0].Code).WantNoText(token[3:])
+	friend.SignInToMyTickets(s, w.Found, "/find", "bob@example.org").WantText(held[0].Code).WantNoText(token[3:])
 	e, err := s.Cluster.Client.Event(t.Context(), s.Cluster.Event)
 	must(t, err)
 	var guests []any

@@ -196,7 +196,7 @@ func TestLanguageOfPages(t *testing.T) {
 	reads("/e/evening/queue", "de", "Warteraum")
 	reads("/e/evening/queue", "de", `hreflang="en" href="/e/evening/queue?lang=en"`)
 	reads("/e/nothing", "de", "Diese Seite finden wir nicht")
-	reads("/find?lang=en", "en", "Find my order")
+	reads("/find?lang=en", "en", "My tickets")
 	reads("/e/evening/queue", "en", "Waiting room")
 	reads("/e/evening/queue?lang=xx", "en", "Waiting room")
 	a := b.Form(s, "/e/evening/seats?lang=de", "/e/evening/hold", url.Values{"count": {"2"}})

@@ -1,9 +1,7 @@
 package frontend_test
 
 import (
-	"net/url"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -44,19 +42,13 @@ func TestARehearsalsCopyReachesNothingOutside(t *testing.T) {
 		waiter := webtest.NewBrowser(t)
 		waiter.Get(s, "/find")
 		waiter.API(s, "POST", api+"/waitlist", shop.JoinWaitlistRequest{Wish: seatwish.Wish{Count: 1}, Email: event + "-waiter@example.org"}).Want(200)
-		buyer.Form(s, "/find", "/find", url.Values{"email": {address}}).Want(200)
+		if got := buyer.SignInToMyTickets(s, box, "/find", address).Has(order); got != (event == "real") {
+			t.Errorf("%s: My tickets has the order: got %v, want %v", event, got, !got)
+		}
 	}
 
-	var got []string
-	webtest.Until(t, "the last search has ended", func() bool {
-		got = nil
-		for _, email := range box.All() {
-			to, _, _ := strings.Cut(email, "@")
-			got = append(got, to)
-		}
-		return slices.Contains(got, "real-buyer")
-	})
-	if want := []string{"real-waiter", "real-buyer"}; !slices.Equal(got, want) {
+	want := []string{"copy-buyer@example.org", "real-waiter@example.org", "real-buyer@example.org"} // the buyers have signed in
+	if got := box.Recipients(); !slices.Equal(got, want) {
 		t.Errorf("emails went to %v, want %v", got, want)
 	}
 }

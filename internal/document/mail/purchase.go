@@ -19,6 +19,9 @@ type orderTicket struct {
 	order *ordersummary.Summary
 }
 
+// isUsableByBuyer reports whether the ticket is valid, and no friend holds it.
+func (t orderTicket) isUsableByBuyer() bool { return t.Valid() && t.Holder.IsZero() }
+
 func (t orderTicket) isIn(order holdfast.OrderID, numbers []holdfast.TicketNumber) bool {
 	return t.order.ID == order && slices.Contains(numbers, t.Number)
 }
@@ -100,11 +103,11 @@ func (v *messageView) addList(data *messageData, heading string, matches func(or
 	}
 }
 
-// addNewAndKept lists the valid tickets: first the new ones, and then the others.
+// addNewAndKept lists the buyer's valid tickets: first the new ones, and then the others.
 func (v *messageView) addNewAndKept(data *messageData, isNew func(orderTicket) bool) {
 	tr := v.Locale
-	v.addList(data, tr.Text("New in your order"), func(t orderTicket) bool { return t.Valid() && isNew(t) })
-	v.addList(data, tr.Text("Still valid"), func(t orderTicket) bool { return t.Valid() && !isNew(t) })
+	v.addList(data, tr.Text("New in your order"), func(t orderTicket) bool { return t.isUsableByBuyer() && isNew(t) })
+	v.addList(data, tr.Text("Still valid"), func(t orderTicket) bool { return t.isUsableByBuyer() && !isNew(t) })
 }
 
 // addUnaffected limits bad news to the tickets that it concerns, if the purchase has others.
@@ -117,7 +120,7 @@ func (v *messageView) addUnaffected(data *messageData) {
 	v.addList(data, tr.Text("Affected"), func(t orderTicket) bool {
 		return data.isAbout(t.order.ID) && !t.Valid() && t.Status != holdfast.TicketExchanged
 	})
-	v.addList(data, tr.Text("Still valid"), orderTicket.Valid)
+	v.addList(data, tr.Text("Still valid"), orderTicket.isUsableByBuyer)
 }
 
 // origin returns the link from the email's order to the one whose change has made it, or nil.

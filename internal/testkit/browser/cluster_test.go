@@ -446,7 +446,11 @@ func TestFindOrderByEmail(t *testing.T) {
 	stranger.do("ask", chromedp.SetValue(chromedp.CSS("#email"), "ada@example.org"), click("form button.main"))
 	stranger.untilText("the page asks to check the email", ".notice", "Check your email")
 	stranger.check("cluster-find")
-	stranger.open(s.emailedLink("You asked for your orders", `/o/[^\s"<]+`))
+	stranger.open(s.emailedLink("Sign in to My tickets", `/find/link[^\s"<]+`))
+	stranger.until("the ticket is shown", `document.querySelector('.ticket .stub img')?.complete`)
+	stranger.check("cluster-my-tickets")
+	stranger.do("open the order", click(".my-date .links a"))
+	stranger.until("the order is shown", `document.querySelector('#receipt-h') !== null`)
 	if found := stranger.orderShown(); found != order {
 		t.Errorf("the link leads to %s, not to %s", found, order)
 	}

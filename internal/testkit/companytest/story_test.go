@@ -384,7 +384,7 @@ func (t *transcript) buyOnline() {
 		bruno.transfer(order, 1, ada)
 		bruno.transfer(order, 3, carla)
 	})
-	carla.submit("/find", "/find", url.Values{"email": {carla.email}})
+	carla.openMyTickets(company.Theatre)
 	call(t.support, organizer.RecallTicket, organizer.RecallRequest{OrderAction: t.staffView(order), Ticket: 2})
 	ada.submit("/find", "/find", url.Values{"email": {ada.email}})
 
@@ -603,6 +603,17 @@ func (g guest) confirmAddress(event string) {
 	path := "POST /events/" + event + "/email-confirmation"
 	confirmation := field(g.api(path, `{"email": %q}`, g.email), "confirmation")
 	g.api(path+"/code", `{"confirmation": %q, "code": %q}`, confirmation, g.emailed(g.email, emailedCode))
+}
+
+// openMyTickets does what a shop of the organization's own does for a guest.
+func (g guest) openMyTickets(organization string) {
+	g.Helper()
+	query := "?organization=" + organization
+	confirmation := field(g.api("POST /my-tickets/sign-in"+query, `{"email": %q}`, g.email), "confirmation")
+	signedIn := g.api("POST /my-tickets/sign-in/code", `{"confirmation": %q, "code": %q}`, confirmation, g.emailed(g.email, emailedCode))
+	g.browser.Header.Set("Authorization", fmt.Sprint("Customer ", field(signedIn, "session")))
+	defer g.browser.Header.Del("Authorization")
+	g.api("GET /my-tickets"+query, "")
 }
 
 func (t *transcript) waitForTickets() {

@@ -3,6 +3,7 @@ package webtest
 import (
 	"context"
 	"errors"
+	"net/url"
 	"regexp"
 	"strings"
 	"sync"
@@ -72,4 +73,12 @@ func (m *Mailbox) Recipients() (all []string) {
 func (m *Mailbox) Code() string {
 	all := m.All()
 	return regexp.MustCompile(`[A-Z2-7]{5}-[A-Z2-7]{5}`).FindString(all[len(all)-1])
+}
+
+// SignInToMyTickets signs in on a page below /find with the emailed code, and returns the page that follows.
+func (b *Browser) SignInToMyTickets(s *Frontend, box *Mailbox, page, address string) Response {
+	b.T.Helper()
+	b.Form(s, page, page, url.Values{"email": {address}}).Want(200).WantText("Check your email")
+	next := b.Form(s, page, page, url.Values{"action": {"code"}, "code": {box.Code()}}).Want(303)
+	return b.Get(s, next.Header.Get("Location")).Want(200)
 }

@@ -147,6 +147,10 @@ func (s *Service) beginPayment(r *server.Request, ref client.HoldRef, body *Chec
 		return checkout.BeginResult{}, err
 	}
 	details.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), r.Address, details.Email, details.Name)
+	if s.ownsAddress(r, details.Email) {
+		details.Traits.Confirm(details.Traits[holdfast.Mailbox], details.Traits[holdfast.Domain])
+		s.cfg.SignIn.RememberName(r, details.Email, details.Name)
+	}
 	details.Traits.Confirm(signedIn.Mailbox, signedIn.Domain)
 	details.AllowFreeOrder = func() error { return s.allowFreeOrder(r, ref.Hold, details.Email, &body.ChallengeAnswer) }
 	details.OnPromoAccepted = func() { done(false) }
@@ -163,6 +167,12 @@ func (s *Service) beginPayment(r *server.Request, ref client.HoldRef, body *Chec
 	return p, err
 }
 
+// ownsAddress reports whether the visitor has proved to own the address that they have typed.
+func (s *Service) ownsAddress(r *server.Request, typed email.Address) bool {
+	confirmed, ok := s.cfg.SignIn.ConfirmedAddress(r, r.Event.Spec().Organization)
+	return ok && confirmed == typed
+}
+
 // allowFreeOrder guards an order that no payment guards.
 func (s *Service) allowFreeOrder(r *server.Request, hold holdfast.HoldID, to email.Address, answer *queue.ChallengeAnswer) error {
 	if !hasPassedChallenge(r, hold) {
@@ -170,7 +180,7 @@ func (s *Service) allowFreeOrder(r *server.Request, hold holdfast.HoldID, to ema
 			return err
 		}
 	}
-	if confirmed, _ := s.cfg.SignIn.VerifiedAddress(r); to == confirmed {
+	if s.ownsAddress(r, to) {
 		return nil
 	}
 	return s.cfg.Mailer.LimitFreeOrder(r, to)

@@ -1,6 +1,7 @@
 package checkouthttp
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"net/http"
@@ -108,6 +109,10 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	ctx := p.Context()
 	v.Email = draft.Get("email")
 	v.Name = draft.Get("name")
+	if c, ok := s.cfg.SignIn.CustomerOf(p.Request, p.Event.Spec().Organization); ok && v.Email == "" {
+		v.Email = c.Email.Unicode()
+		v.Name = cmp.Or(v.Name, c.Name)
+	}
 	v.Promo = draft.Get("promo")
 	var quote ordersummary.Bill
 	err := s.cfg.Codes.UseCode(p.Request, v.Promo, checkout.IsPromoError, func() (err error) {

@@ -16,21 +16,21 @@ import (
 // HolderPath returns the path, with its token, of the page on which a friend sees the ticket that they have accepted.
 // It works for as long as they hold it.
 func (s *Secrets) HolderPath(ticket holdfast.TicketID, transfer holdfast.TransferID) string {
-	return s.HolderPathUntil(ticket, transfer, time.Time{})
+	return "/o/" + ticket.String() + "?t=" + s.HolderTokenUntil(ticket, transfer, time.Time{})
 }
 
-// HolderPathUntil is like HolderPath, for a link that expires unless until is zero. The token's layout is:
+// HolderTokenUntil returns the token of HolderPath. It expires unless until is zero. Its layout is:
 // transfer id | expiry uint64 (optional) | MAC.
-func (s *Secrets) HolderPathUntil(ticket holdfast.TicketID, transfer holdfast.TransferID, until time.Time) string {
+func (s *Secrets) HolderTokenUntil(ticket holdfast.TicketID, transfer holdfast.TransferID, until time.Time) string {
 	body := slices.Clone(transfer[:])
 	if !until.IsZero() {
 		body = binary.LittleEndian.AppendUint64(body, uint64(until.Unix()))
 	}
 	token := s.linkKeys(ticket.Order.Event()).Append(body, hashdomain.HolderLink, body, []byte(ticket.String()))
-	return "/o/" + ticket.String() + "?t=" + b64.EncodeToString(token)
+	return b64.EncodeToString(token)
 }
 
-// VerifyHolderToken checks the token of a holder's link, and returns what HolderPathUntil has put into it. ok is false
+// VerifyHolderToken checks the token of a holder's link, and returns what HolderTokenUntil has put into it. ok is false
 // if it is forged. The caller checks until.
 func (s *Secrets) VerifyHolderToken(token string,
 	ticket holdfast.TicketID) (transfer holdfast.TransferID, until time.Time, ok bool) {

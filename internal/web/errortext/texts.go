@@ -30,6 +30,8 @@ var texts = map[string]string{
 	"assertion_invalid": locale.Message("We could not sign you in. Please go back to the shop and try again."),
 	"sign_in_failed": locale.Message(
 		"Sign-in failed, timed out or was started in another browser. Please sign in again."),
+	"my_tickets_link":  locale.Message("This link is incomplete, or older than 30 minutes. Please ask for a new one."),
+	"customer_unknown": locale.Message("Please sign in to see your tickets."),
 	"sign_in_link": locale.Message(
 		"This link works once, within 30 minutes, in the browser you requested it from. " +
 			"Type the code from the email there, or ask for a new one here."),
@@ -136,7 +138,7 @@ var texts = map[string]string{
 		"This order opens only with the complete link from your email, or in the browser you ordered from."),
 	"order_by_token": locale.Message("Please use the link in your confirmation email to open your order."),
 	"link_expired": locale.Message(
-		"This link expired after one hour. Use the link in your receipt, or ask for a new one."),
+		"This link expired after one hour. Use the link in your receipt, or open My tickets again."),
 	"link_revoked": locale.Message(
 		"The email address for this order was changed, and only the link sent to the new address opens it. " +
 			"If you did not ask for that, contact the organizer."),
@@ -155,10 +157,7 @@ var texts = map[string]string{
 	"not_the_buyer": locale.Message(
 		"The email address can be changed only in the browser used to buy the tickets. " +
 			"Otherwise, contact the organizer."),
-	"email_just_sent": locale.Message("We have just sent you an email. Please check your inbox, or try again later."),
-	"email_just_sent_to_address": locale.Message(
-		"We have just sent an email to this address. Please check your inbox."),
-	"too_many_searches":     locale.Message("Many people are looking for their orders right now. Try again in a minute."),
+	"email_just_sent":       locale.Message("We have just sent you an email. Please check your inbox, or try again later."),
 	"tickets_unavailable":   locale.Message("The tickets cannot be shown right now. Your order is safe. Try again."),
 	"no_valid_ticket":       locale.Message("There is no valid ticket to print or save. See the order page for details."),
 	"codes_withheld":        locale.Message("Your tickets are valid. Their codes appear shortly before the event."),

@@ -43,18 +43,28 @@ type SentCode struct {
 // work for other requests too. Beyond the limit, the result is the latest shared code that the email server has accepted, and only
 // if there is none is an email sent. An email that fails does not count, unless ctx has ended: then it may have gone out.
 func (m *Mailer) SendSignIn(ctx context.Context, topic Topic, to email.Address, letter mail.Letter, sharedCode string) (SentCode, error) {
+	return m.SendSignInFor(ctx, topic, "", to, letter, sharedCode)
+}
+
+// SendSignInFor is SendSignIn for a topic whose codes each open one scope, which is any text. The scopes share the limit, but each
+// has a shared code of its own.
+func (m *Mailer) SendSignInFor(
+	ctx context.Context, topic Topic, scope string, to email.Address, letter mail.Letter, sharedCode string,
+) (SentCode, error) {
 	if !eventspec.ReachesOutside(letter.Organization) { // Deliver would drop it
 		return SentCode{Code: letter.Code}, nil
 	}
 	key := m.inboxKey(topic, to)
 	_, isWithinLimit := m.signIns.Take(key)
 	isShared := m.signIns.Used(key) > 0.5
+	inScope := key
+	inScope.scope = scope
 	if isShared {
 		letter.Code = sharedCode
 	}
 	if !isWithinLimit {
 		earlier := true
-		code, err := m.sharedCodes.Load(ctx, key, func() (string, time.Duration, error) {
+		code, err := m.sharedCodes.Load(ctx, inScope, func() (string, time.Duration, error) {
 			earlier = false
 			return letter.Code, sharedCodeLife, m.Send(ctx, to, letter)
 		})
@@ -67,7 +77,7 @@ func (m *Mailer) SendSignIn(ctx context.Context, topic Topic, to email.Address, 
 		return SentCode{}, m.errorForVisitor(err)
 	}
 	if isShared {
-		m.sharedCodes.Set(key, letter.Code, sharedCodeLife)
+		m.sharedCodes.Set(inScope, letter.Code, sharedCodeLife)
 	}
 	return SentCode{Code: letter.Code, Shared: isShared}, nil
 }

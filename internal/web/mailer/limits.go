@@ -41,7 +41,7 @@ const (
 	StaffSignIn
 	Waitlist
 	QueueEntry
-	foundOrders
+	MyTickets
 	Tickets
 	AddressChange
 	invitation
@@ -58,6 +58,7 @@ type emailKey struct {
 	network      netip.Prefix
 	browser      [32]byte
 	organization string
+	scope        string // see SendSignInFor
 }
 
 // mailboxOf returns what the limits count an address as. Most servers deliver ann+1@ and ann+2@ to one mailbox.
@@ -68,17 +69,6 @@ func (m *Mailer) mailboxOf(address email.Address) [16]byte {
 // AllowTo counts an email to an address. If that is one too many, it returns false and how long to wait.
 func (m *Mailer) AllowTo(topic Topic, address email.Address) (wait time.Duration, ok bool) {
 	return m.perMailbox.Take(emailKey{topic: topic, to: m.mailboxOf(address)})
-}
-
-// AllowSearch is AllowTo for a request to find the orders of an address. It counts subaddresses apart, because a search for
-// one finds nothing of the others: it would use up their limit without sending them anything.
-func (m *Mailer) AllowSearch(address email.Address) (wait time.Duration, ok bool) {
-	return m.perMailbox.Take(emailKey{topic: foundOrders, to: m.cfg.Secret.ContactHash(address)})
-}
-
-// CancelSearch gives back what AllowSearch has counted, for a search that does not take place.
-func (m *Mailer) CancelSearch(address email.Address) {
-	m.perMailbox.Credit(emailKey{topic: foundOrders, to: m.cfg.Secret.ContactHash(address)}, 1)
 }
 
 // AllowInvitation is AllowTo for the invitations of one organization.

@@ -124,6 +124,10 @@ func (p *purchasePage) addTickets() error {
 			return err
 		}
 	}
+	// A date whose tickets were all given away must not stand in front of one that the buyer can use.
+	isUsable := func(date page.OrderDate) bool { return slices.ContainsFunc(date.Tickets, page.Ticket.IsUsable) }
+	others := slices.DeleteFunc(slices.Clone(v.Dates), isUsable)
+	v.Dates = append(slices.DeleteFunc(v.Dates, func(date page.OrderDate) bool { return !isUsable(date) }), others...)
 	for _, t := range p.purchase.EndedTickets(p.request.Locale) {
 		v.Ended = append(v.Ended, page.EndedTicket(t))
 	}

@@ -20,13 +20,16 @@ func (p *purchasePage) receiptLinks() (links []page.Link) {
 		text := receipt.Heading(entry.Kind, entry.Receipt, receipt.IsInvoice(part.order.SaleKind, p.buyer), p.request.Locale)
 		switch {
 		case !part.isLocked:
-			links = append(links, page.Link{Text: text,
-				URL: "/o/" + part.order.ID.String() + "/receipts.pdf?number=" + entry.Receipt + "&t=" + part.token})
+			links = append(links, page.Link{Text: text, URL: part.receiptPath(entry.Receipt)})
 		case p.canEmailTickets():
 			links = append(links, page.Link{Text: text, URL: p.link.verifyPath(0)})
 		}
 	}
 	return links
+}
+
+func (l ticketLink) receiptPath(number string) string {
+	return "/o/" + l.order.ID.String() + "/receipts.pdf?number=" + number + "&t=" + l.token
 }
 
 func (s *Service) receiptsPDF(r *server.Request, order holdfast.Order) error {

@@ -4,6 +4,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // Routes lists the part of the API and the pages that open an order.
@@ -19,6 +20,9 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("DELETE /api/v1/orders/{order}/tickets/{number}/return", server.Visit, s.ticketChange(s.withdrawReturn))
 	routes.Add("POST /api/v1/orders/{order}/verification", server.Visit, s.withTickets(s.postVerification))
 	routes.Add("POST /api/v1/orders/{order}/accept", server.Visit, s.withTransfer(s.postAccept))
+	routes.Add("GET /api/v1/my-tickets", server.Visit, s.withCustomer(s.getMyTickets))
+	routes.Add("POST /api/v1/my-tickets/sign-in", server.Join, s.postCustomerSignIn)
+	routes.Add("POST /api/v1/my-tickets/sign-in/code", server.Visit, s.postCustomerCode)
 
 	routes.Add("POST "+checkout.ForwardingPath+checkout.ActionTickets, server.Forwarded, s.signTickets)
 	routes.Add("POST "+checkout.ForwardingPath+checkout.ActionUnsubscribe, server.Forwarded, s.unsubscribeForEdge)
@@ -38,8 +42,11 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("GET /e/{event}/unsubscribe", server.Visit, s.unsubscribePage)
 	routes.Add("POST /e/{event}/unsubscribe", server.Visit, server.Form(s.unsubscribeForm))
 	routes.Add("POST /o/{order}/return", server.Visit, s.withBuyersLink(s.returnOrderForm))
-	routes.Add("GET /find", server.Visit, server.Page(s.findPage))
-	routes.Add("POST /find", server.Visit, server.Form(s.findForm))
+	routes.Add("GET "+myTicketsPath, server.Visit, sharingReads(server.Page(s.findPage)))
+	routes.Add("POST "+myTicketsPath, server.Join, server.Form(s.findForm))
+	routes.Add("GET "+signin.CustomerLinkPath, server.Visit, server.Page(s.linkPage))
+	routes.Add("POST "+signin.CustomerLinkPath, server.Visit, server.Form(s.linkPage))
+	routes.Add("POST "+myTicketsPath+"/sign-out", server.Visit, server.Form(s.signOutForm))
 	routes.Add("POST /webhooks/bounces", server.NewLimits(overload.Waiter, server.VisitorRate, bounceBytesMax).ReadByHandler(), s.postBounce)
 	return routes
 }

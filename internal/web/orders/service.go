@@ -1,6 +1,6 @@
 // Package orders serves what a buyer has bought, as pages and as an API: the order (order.go), its tickets (tickets.go)
-// and its receipts. It also transfers tickets to friends (transfer.go), takes them back (returnorder.go), and emails
-// lost links again (findorder.go, resend.go).
+// and its receipts. It also transfers tickets to friends (transfer.go), takes them back (returnorder.go), emails
+// them again (resend.go), and shows a signed-in customer all that they have (mytickets.go).
 //
 // An order opens with the signed link from its email, which package clustersecret makes, or in the buyer's browser.
 // Transferring and returning need more than the link (verify.go), and the links of staff only show (stafflink.go).
@@ -54,12 +54,11 @@ type Config struct {
 type Service struct {
 	cfg Config
 	// Calls limits the requests that wait for a payment frontend, such as to sign tickets.
-	Calls         *overload.ServiceLimiter
-	ticketSigner  *ticketcode.Signer // set by Open; nil on edge frontends
-	orderSearches chan orderSearch   // "find my orders" requests that wait for RunSearches
+	Calls        *overload.ServiceLimiter
+	ticketSigner *ticketcode.Signer // set by Open; nil on edge frontends
 }
 
-// New returns a Service. Call Open before the first request, and RunSearches in the background.
+// New returns a Service. Call Open before the first request.
 func New(cfg Config) *Service {
 	return &Service{
 		cfg: cfg,
@@ -69,7 +68,6 @@ func New(cfg Config) *Service {
 			Timeout:  10 * time.Second,
 			ErrBusy:  errNoTicketCodes,
 		},
-		orderSearches: make(chan orderSearch, orderSearchesMax),
 	}
 }
 

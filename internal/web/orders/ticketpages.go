@@ -44,18 +44,7 @@ func (s *Service) ticketList(
 			return list, err
 		}
 	}
-	rank := func(t page.Ticket) int {
-		switch {
-		case t.InvalidReason != "":
-			return 3
-		case t.Name == "": // of a locked order
-			return 2
-		case t.AddOn:
-			return 1
-		}
-		return 0
-	}
-	slices.SortStableFunc(list.Tickets, func(a, b page.Ticket) int { return cmp.Compare(rank(a), rank(b)) })
+	sortTickets(list.Tickets)
 	if link.ofStaff || !slices.ContainsFunc(list.Tickets, func(t page.Ticket) bool { return t.Code != "" }) {
 		return list, nil
 	}
@@ -68,6 +57,22 @@ func (s *Service) ticketList(
 		}
 	}
 	return list, nil
+}
+
+// sortTickets puts the usable tickets first, and add-ons after tickets.
+func sortTickets(tickets []page.Ticket) {
+	rank := func(t page.Ticket) int {
+		switch {
+		case t.InvalidReason != "":
+			return 3
+		case t.Name == "": // of a locked order
+			return 2
+		case t.AddOn:
+			return 1
+		}
+		return 0
+	}
+	slices.SortStableFunc(tickets, func(a, b page.Ticket) int { return cmp.Compare(rank(a), rank(b)) })
 }
 
 // visibleTickets is ticketsOf for a page. Nothing is signed for a locked order, and its tickets have no names or answers.
@@ -91,6 +96,7 @@ func (s *Service) addToList(p *server.PageRequest, list *page.TicketList, part p
 			continue
 		}
 		shown := describeTicket(p, t)
+		shown.IsTransferred = !part.holds(t.Ticket.Ticket)
 		if !part.isLocked {
 			shown.Name = t.Name
 			shown.Change = s.changeLink(p, part.ticketLink, t.Ticket.Ticket)

@@ -65,14 +65,16 @@ func (s *Service) withTickets(next func(*server.Request, ticketLink) error) serv
 	}
 }
 
-// path returns the path of the link's page, or of something below it.
-func (l ticketLink) path(below string) string {
-	id := l.order.ID.String()
+// id returns the id of the link's order or, for a friend, of the ticket.
+func (l ticketLink) id() string {
 	if l.only != 0 {
-		id = holdfast.TicketID{Order: l.order.ID, Number: l.only}.String()
+		return holdfast.TicketID{Order: l.order.ID, Number: l.only}.String()
 	}
-	return "/o/" + id + below + "?t=" + l.token
+	return l.order.ID.String()
 }
+
+// path returns the path of the link's page, or of something below it.
+func (l ticketLink) path(below string) string { return "/o/" + l.id() + below + "?t=" + l.token }
 
 func (l ticketLink) passPath(t ticket.Printable, wallet string) string {
 	return fmt.Sprintf("%s&ticket=%d&wallet=%s", l.path("/pass"), t.Number, wallet)
@@ -104,9 +106,17 @@ type TicketResponse struct {
 }
 
 func (s *Service) getTickets(r *server.Request, link ticketLink) error {
-	set, wallets, err := s.ticketsOf(r, link, person.Person{}, nil)
+	out, err := s.ticketsResponse(r, link)
 	if err != nil {
 		return err
+	}
+	return r.JSON(http.StatusOK, out)
+}
+
+func (s *Service) ticketsResponse(r *server.Request, link ticketLink) (TicketsResponse, error) {
+	set, wallets, err := s.ticketsOf(r, link, person.Person{}, nil)
+	if err != nil {
+		return TicketsResponse{}, err
 	}
 	out := TicketsResponse{Order: link.order.ID.String(), State: link.order.State.String(), Disputed: link.order.Disputed}
 	out.CodesAtMs = set.CodesAtMs
@@ -132,14 +142,14 @@ func (s *Service) getTickets(r *server.Request, link ticketLink) error {
 		if t.Code != "" {
 			var svg strings.Builder
 			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+shown.Seat.Label); err != nil {
-				return err
+				return out, err
 			}
 			shown.QR = svg.String()
 			shown.ApplePass, shown.GooglePass = link.passLinks(s.cfg.PublicURL, t, wallets)
 		}
 		out.Tickets = append(out.Tickets, shown)
 	}
-	return r.JSON(http.StatusOK, out)
+	return out, nil
 }
 
 // passLinks returns the links that add a ticket to each wallet, or "" for one that is not offered.

@@ -22,7 +22,8 @@ import (
 )
 
 // This file decides who may transfer or return the tickets of a link. The link is not enough, because emails are
-// forwarded. It also takes the browser in which they were bought, or a code that is emailed to their holder.
+// forwarded. It also takes the browser in which they were bought, their holder's session of My tickets, or a code
+// that is emailed to them.
 //
 // The code works only for the visitor who asked for it, so forwarding that email gives nothing away either. The visitor
 // types the address, because an edge frontend may not read it.
@@ -44,7 +45,7 @@ var (
 
 // checkMayChange returns an error unless the visitor has proved to hold the tickets of a link.
 func (s *Service) checkMayChange(r *server.Request, link ticketLink) error {
-	if link.only == 0 && s.isBuyerOf(r, &link.order) || s.hasTypedCode(r, link) {
+	if link.only == 0 && s.isBuyerOf(r, &link.order) || s.hasTypedCode(r, link) || s.isSignedInAsHolder(r, link) {
 		return nil
 	}
 	if ok, err := s.checkCode(r, link, r.URL.Query().Get("code")); !ok {

@@ -53,7 +53,7 @@ var pageNames = []string{
 	"list", "show", "event", "queue", "wish", "seats", "ticketlist", "checkout", "expired", "order", "change-ticket", "accept", "holder",
 	"payment-link", "bank-transfer",
 	"verify", "change", "change-review",
-	"waitlist", "ballot", "find", "draw", "confirm", "error",
+	"waitlist", "ballot", "find", "my-tickets", "draw", "confirm", "error",
 }
 
 // New parses the templates. If the theme is invalid, the error names the field.
@@ -179,9 +179,6 @@ func (p *Pages) Order(w io.Writer, v OrderView) error { return p.write(w, "order
 func (p *Pages) Waitlist(w io.Writer, v WaitlistView) error {
 	return p.write(w, "waitlist", &v.Frame, v)
 }
-
-// Find renders the page on which buyers look up their orders by email address.
-func (p *Pages) Find(w io.Writer, v FindView) error { return p.write(w, "find", &v.Frame, v) }
 
 // Draw renders the page on which visitors can verify the waiting room's lottery.
 func (p *Pages) Draw(w io.Writer, v DrawView) error { return p.write(w, "draw", &v.Frame, v) }

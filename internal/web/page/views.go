@@ -574,10 +574,14 @@ type Ticket struct {
 	QR []byte
 	// InvalidReason says why the ticket is not valid; empty means it is valid.
 	InvalidReason string
+	IsTransferred bool // someone else holds it
 	// The links that add the ticket to a wallet; empty if that is not offered.
 	ApplePass, GooglePass string
 	Change                *Link // to the page on which it is transferred or returned; may be nil
 }
+
+// IsUsable reports whether the reader can use the ticket, once it has its code.
+func (t Ticket) IsUsable() bool { return t.InvalidReason == "" }
 
 // TicketList is what the template "tickets" shows. A page with it loads tickets.js.
 type TicketList struct {
@@ -609,18 +613,6 @@ type WaitlistView struct {
 	NeedsEmail         bool
 	// Offer is a hold on returned tickets that this visitor may buy; nil if there is none.
 	Offer *Hold
-}
-
-// FindView is the form that finds orders by email address: /find.
-type FindView struct {
-	Frame
-	Email string
-	// Sent is true after the form was submitted. A link is emailed only if the address has orders, but the page looks
-	// the same either way.
-	Sent   bool
-	Errors map[string]string
-	// NoEmail is true if the shop sends no email, so there is no form.
-	NoEmail bool
 }
 
 // DrawView is the data for /e/EVENT/draw, the page on which the browser verifies the waiting room's lottery.

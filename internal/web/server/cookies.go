@@ -16,6 +16,9 @@ const (
 	CookieTab     = "hf_tab"     // lets a new tab continue the purchase of a frame: see signin.TabPass
 )
 
+// CookieCustomer has the session that opens My tickets, encrypted: see signin.Customer.
+const CookieCustomer = "hf_customer"
+
 // CookieCheckout has what a buyer has typed at the checkout, encrypted.
 const CookieCheckout = "hf_checkout"
 

@@ -36,7 +36,7 @@ func (r *Request) errorPage(status int, body errorBody) error {
 	if r.PathValue("order") != "" && (status == http.StatusUnauthorized || status == http.StatusGone) {
 		v.Title = p.Locale.Text("This link does not open the order")
 		v.Next = &page.Link{
-			Text: p.Locale.Text("Find my order"),
+			Text: p.Locale.Text("My tickets"),
 			URL:  "/find",
 		}
 	} else if status == http.StatusNotFound {

@@ -69,7 +69,12 @@ func (r *Request) LoadEvent(name string) (err error) {
 	if r.Event, err = r.server.cfg.Events.Get(r.Context(), name); err != nil {
 		return err
 	}
-	if r.shop != nil && r.shop.Organization != "" && r.shop.Organization != r.Event.Spec().Organization {
+	return r.CheckShopKey(r.Event.Spec().Organization)
+}
+
+// CheckShopKey fails if the request has the key of another organization's shop.
+func (r *Request) CheckShopKey(organization string) error {
+	if r.shop != nil && r.shop.Organization != "" && r.shop.Organization != organization {
 		return errOtherOrganization
 	}
 	return nil

@@ -85,6 +85,8 @@ func mayChangeEventPage(c *http.Cookie, event *eventcache.Event) bool {
 	case name == server.CookieVisitor, name == server.CookieLanguage, name == server.CookieCampaign,
 		name == server.CookieCheckout, strings.HasPrefix(name, server.CookieRejoins):
 		return false
+	case name == server.CookieCustomer:
+		return codecheck.Audience(event) != eventspec.ForEveryone
 	case name == CookieHold:
 		hold, err := holdfast.ParseHoldID(c.Value)
 		return err == nil && hold.Event() == event.Ref.ID

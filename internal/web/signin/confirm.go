@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"crypto/rand"
 	"encoding/base64"
-	"encoding/json"
 	"net/http"
 	"strings"
 
@@ -26,7 +25,7 @@ import (
 //
 // The exception is an inbox that is flooded with requests. Most of them send no email, so a code then works for them all.
 
-// cookieConfirmation has the browser's latest confirmation, from Service.seal.
+// cookieConfirmation has the browser's latest confirmation, encrypted.
 const cookieConfirmation = "hf_confirm"
 
 // A confirmation is an email that waits for its answer.
@@ -53,14 +52,9 @@ func (s *Service) isCodeOf(c *confirmation, code string) bool {
 		c.SharesCode && s.cfg.Secret.IsVerificationCode(code, c.sharedSubject(), s.cfg.Now())
 }
 
-func (s *Service) seal(c *confirmation) string {
-	plain, _ := json.Marshal(c) // bytes and text cannot fail
-	return s.cfg.Secret.Encrypt([]byte(cookieConfirmation), plain)
-}
-
 func (s *Service) open(text string) (c confirmation, ok bool) {
-	plain, ok := s.cfg.Secret.Decrypt([]byte(cookieConfirmation), text)
-	return c, ok && json.Unmarshal(plain, &c) == nil
+	ok = s.decrypt(cookieConfirmation, text, &c)
+	return c, ok
 }
 
 // sendConfirmation emails a code and, unless to is empty, a link that leads there. Its result is the same for every
@@ -95,7 +89,7 @@ func (s *Service) sendConfirmation(r *server.Request, typed, to string,
 		return none, err
 	}
 	s.cfg.Mailer.LinkSent(r, linkName(s.NewAccount(eventspec.ByLink, address.String()), c.Secret))
-	sealed := s.seal(&c)
+	sealed := s.encrypt(cookieConfirmation, &c)
 	r.SetCookie(CookieLink, base64.RawURLEncoding.EncodeToString(c.Secret), emailLinkLife)
 	r.SetCookie(cookieConfirmation, sealed, emailLinkLife)
 	return ConfirmationResponse{Confirmation: sealed, SentEarlier: sent.Earlier}, nil

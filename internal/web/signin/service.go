@@ -1,6 +1,7 @@
 // Package signin says who a buyer is. It signs visitors in by an emailed code or link (confirm.go), by OpenID Connect (oidc.go)
 // or by the assertion of an outside shop (assertion.go). From the account, or from the browser's secret, it derives the
-// key under which the shard knows the buyer (identity.go). Staff sign in through package officehttp.
+// key under which the shard knows the buyer (identity.go). A customer's session opens My tickets (customer.go).
+// Staff sign in through package officehttp.
 package signin
 
 import (

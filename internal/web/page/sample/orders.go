@@ -59,6 +59,22 @@ func Order() page.OrderView {
 	return v
 }
 
+func myTickets() page.MyTicketsView {
+	order := page.MyOrder{Link: page.Link{Text: "Order 4F2-9KQ", URL: "/o/evt_7-12?t=x"}, Files: []page.Link{
+		{Text: "Tickets", URL: "/o/evt_7-12/tickets.pdf?t=x"}, {Text: "Receipt E7-000012", URL: "/o/evt_7-12/receipts.pdf?t=x"},
+	}}
+	tickets := page.TicketList{Event: Head(), Tickets: Order().Dates[0].Tickets}
+	return page.MyTicketsView{
+		Frame:        frame(),
+		Email:        "ada@example.org",
+		IsRemembered: true,
+		Dates:        []page.MyDate{{TicketList: tickets, Orders: []page.MyOrder{order}, More: "/find?date=evt_7&skip=40"}},
+		Later:        []page.Link{{Text: "Winter Gala · Friday, 3 December 2027, 19:30", URL: "/find?date=evt_9"}},
+		Past:         []page.Link{{Text: "Autumn Songs · Saturday, 3 October 2026, 20:00", URL: "/find?date=evt_3"}},
+		Organizers:   []page.Link{{Text: "Northern Nights", URL: "/find?organization=northern"}},
+	}
+}
+
 func orders() []State {
 	order := variants("order-", (*page.Pages).Order, Order)
 	invalidate := func(v *page.OrderView, why string) {
@@ -194,10 +210,13 @@ func otherPages() []State {
 			v.Offer = &h
 		}),
 		waitlist("none", func(v *page.WaitlistView) { v.Joinable = false }),
-		state("find-form", (*page.Pages).Find, page.FindView{Frame: frame()}),
-		state("find-sent", (*page.Pages).Find, page.FindView{Frame: frame(), Email: "ada@example.org", Sent: true}),
-		state("find-wrong", (*page.Pages).Find, page.FindView{Frame: frame(), Email: "ada",
+		state("find-form", (*page.Pages).Find, page.FindView{Frame: frame(), Action: "/find"}),
+		state("find-sent", (*page.Pages).Find, page.FindView{Frame: frame(), Action: "/find", Email: "ada@example.org", Sent: true}),
+		state("find-wrong", (*page.Pages).Find, page.FindView{Frame: frame(), Action: "/find", Email: "ada",
 			Errors: map[string]string{"email": "Please enter a valid email address."}}),
+		state("find-link", (*page.Pages).Find, page.FindView{Frame: frame(), Action: "/find", Email: "ada@example.org", Link: "token"}),
+		state("my-tickets", (*page.Pages).MyTickets, myTickets()),
+		state("my-tickets-empty", (*page.Pages).MyTickets, page.MyTicketsView{Frame: frame(), Email: "ada@example.org"}),
 		state("draw-before", (*page.Pages).Draw, page.DrawView{Frame: frame(), Event: Head(), Draw: *DrawFacts(false),
 			Limits: Limits()}),
 		state("draw-done", (*page.Pages).Draw, page.DrawView{Frame: frame(), Event: Head(), Draw: *DrawFacts(true),
