@@ -162,6 +162,8 @@ func (m *Machine) dueEffectView(slot effectSlot) holdfast.Effect {
 	x := s.effects.At(slot)
 	notices := &s.events[x.Event].Notices
 	switch {
+	case x.Kind == holdfast.EffectCredit:
+		v.Card = s.traitsOf(s.orders.At(x.Order))[holdfast.Card]
 	case x.Kind != holdfast.EffectReceipt:
 	case x.hasMessage():
 		v.Subject = notices.Messages[x.Message-1].Subject

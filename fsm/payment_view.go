@@ -102,7 +102,7 @@ func (m *Machine) DuePayments(account holdfast.PaymentAccount, max int, visit fu
 	})
 }
 
-// DueMessages is like DuePayments for one kind of message, EffectReceipt or EffectNotify, of all accounts.
+// DueMessages is like DuePayments for one kind of effect that needs no provider, such as EffectNotify, of all accounts.
 func (m *Machine) DueMessages(kind holdfast.EffectKind, max int, visit func(holdfast.Effect) bool) {
 	m.dueMessagesFrom(kind, 0, max, visit)
 }

@@ -60,6 +60,7 @@ var machineAnswers = query.Table(
 				h.OffersBankTransfer = m.offersNewBankTransfer(m.event(c.Event), record)
 			}
 			h.TypePrices = m.typePrices(m.event(c.Event), h.Seats)
+			h.Vouchers = m.vouchersOfHold(m.event(c.Event), record)
 		}
 		if h.State == holdfast.HoldHeld {
 			if quote := m.quoteFor(c, query.QuoteRequest{Hold: q.Hold}); quote.Mode != 0 {

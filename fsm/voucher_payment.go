@@ -150,6 +150,17 @@ func (e *event) appliedVouchers(hold holdfast.HoldID, partMinor int64) (all []ho
 	return all
 }
 
+// vouchersOfHold returns what the vouchers of an unsold hold pay: in its payment, or else without a promo code.
+func (m *Machine) vouchersOfHold(e *event, h *holdRecord) []holdfast.AppliedVoucher {
+	if !e.hasVouchers(h.ID) {
+		return nil
+	}
+	if payment := m.currentPayment(h); payment != 0 {
+		return e.appliedVouchers(h.ID, m.state.payments.At(payment).VoucherMinor)
+	}
+	return e.appliedVouchers(h.ID, m.state.voucherPart(h, m.quote(e, h, holdfast.Discount{}).TotalMinor))
+}
+
 // payByVouchers gives the details of a hold's future order their first payments.
 func (s *state) payByVouchers(e *event, hold holdfast.HoldID, partMinor int64, details *orderDetails) {
 	for _, v := range e.appliedVouchers(hold, partMinor) {

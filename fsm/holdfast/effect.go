@@ -27,6 +27,8 @@ type Effect struct {
 	// Voucher and VoucherUse are set in an EffectVoucher, whose Amount was spent. An EffectCredit has Order, Refund and Amount.
 	Voucher    TicketID     `cbor:",omitzero"`
 	VoucherUse VoucherUseID `cbor:",omitzero"`
+	// Card is set in a leased EffectCredit: the card that has paid for the refunded tickets, or zero.
+	Card Trait `cbor:",omitzero"`
 	// Subject and Text are the organizer's own words in a leased email. That of a postponement or a cancellation may have
 	// a Text. That of NotificationBanned says how to appeal.
 	Subject string `cbor:",omitzero"`

@@ -44,6 +44,8 @@ type Hold struct {
 	// sets them.
 	HasBankTransfer    bool `cbor:",omitzero"`
 	OffersBankTransfer bool `cbor:",omitzero"`
+	// Vouchers pay a part of Tickets and OrderFee. The Amount of a payment is the rest. Only GetHold sets it, for an unsold hold.
+	Vouchers []AppliedVoucher `cbor:",omitempty"`
 	// Change is set if the hold is for a change of an order, which then decides what it costs. Only GetHold sets it.
 	// Tickets then also has those that keep their old seats, which Seats lacks.
 	Change *ChangeQuote `cbor:",omitzero"`

@@ -60,6 +60,8 @@ const (
 	EffectNotify      EffectKind = 6 // call the organizer's webhook
 	EffectVoucher     EffectKind = 7 // tell the voucher shop what a use of a voucher has spent
 	EffectCredit      EffectKind = 8 // issue the new voucher of a refund
+
+	EffectKindMax = EffectCredit
 )
 
 var effectKindNames = []string{"", "check_status", "capture", "void", "refund", "receipt", "notify", "voucher", "credit"}

@@ -120,7 +120,7 @@ func countEffects(
 		}
 	}
 	out.Effects = []effectCounts{}
-	for kind := holdfast.EffectCheckStatus; kind <= holdfast.EffectNotify; kind++ {
+	for kind := holdfast.EffectCheckStatus; kind <= holdfast.EffectKindMax; kind++ {
 		if n := byKind[kind]; n != nil {
 			out.Effects = append(out.Effects, *n)
 		}
@@ -270,13 +270,13 @@ func (a *app) paymentsEffects() *cobra.Command {
 		}),
 	}
 	c.Flags().BoolVar(&deadLettered, "dead-lettered", false, "only work that failed permanently")
-	c.Flags().StringVar(&kind, "kind", "", "only this kind: check_status, capture, void, refund, receipt or notify")
+	c.Flags().StringVar(&kind, "kind", "", "only this kind: check_status, capture, void, refund, receipt, notify, voucher or credit")
 	return c
 }
 
 func checkEffectKind(cmd *cobra.Command, kind string) error {
 	var names []string
-	for k := holdfast.EffectCheckStatus; k <= holdfast.EffectNotify; k++ {
+	for k := holdfast.EffectCheckStatus; k <= holdfast.EffectKindMax; k++ {
 		names = append(names, k.String())
 	}
 	if kind != "" && !slices.Contains(names, kind) {
@@ -326,7 +326,7 @@ func newEffectOutput(e holdfast.Effect) effectOutput {
 	if e.DeadLettered() {
 		out.State = holdfast.EffectDeadLettered.String()
 	}
-	if e.Kind == holdfast.EffectCapture || e.Kind == holdfast.EffectRefund {
+	if e.Kind == holdfast.EffectCapture || e.Kind == holdfast.EffectRefund || e.Kind.IsOfVoucher() {
 		out.Amount = &e.Amount
 	}
 	if e.Reason != 0 {

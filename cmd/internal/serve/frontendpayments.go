@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/payment/voucherworker"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -45,10 +46,10 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	if len(f.paymentFrontendURLs) > 0 {
 		return func() {}, f.usePaymentFrontends(cmd)
 	}
-	// Without payments, the worker is needed only to send email and webhooks.
+	// Without payments, the worker is needed only for email, webhooks and vouchers.
 	if f.provider.Name == paymentsNone {
 		if f.Email == nil && f.sections.Notify == nil {
-			return f.startSweeper(cmd.Context(), c), nil
+			return f.startVoucherWorker(cmd.Context(), c)
 		}
 		return f.startWorker(cmd, c, nil, sender)
 	}
@@ -149,7 +150,7 @@ func (f *frontendFlags) startWorker(
 	_, isPaced := sender.(*mail.Pacer)
 	f.Messaging = &reachability.Messaging{SendsEmail: isPaced, DiscardsEmail: sender != nil && !isPaced,
 		HasNotify: f.sections.Notify != nil, Live: own != nil && !own.Info.TestMode}
-	cfg.Handlers = handlers
+	cfg.Handlers = voucherworker.Worker{Client: c, Vault: f.Persons, Log: f.Logger}.Handlers(handlers)
 	cfg.PrepareShard = hooks.SubscribeShard
 	cfg.Logger = f.Logger
 	worker, err := paymentworker.New(cmd.Context(), cfg)
@@ -183,6 +184,25 @@ func (f *frontendFlags) startWorker(
 		running.Wait()
 		worker.Close()
 		hooks.Close()
+	}, nil
+}
+
+// startVoucherWorker is startWorker for a frontend without payments, email and webhooks. Its box office still takes vouchers.
+func (f *frontendFlags) startVoucherWorker(ctx context.Context, c *client.Client) (stop func(), _ error) {
+	worker, err := paymentworker.New(ctx, paymentworker.Config{Client: c, Name: f.Name, Logger: f.Logger,
+		Handlers: voucherworker.Worker{Client: c, Vault: f.Persons, Log: f.Logger}.Handlers(nil)})
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { _ = worker.Run(ctx) }) // it ends only with ctx
+	stopSweeper := f.startSweeper(ctx, c)
+	return func() {
+		cancel()
+		stopSweeper()
+		running.Wait()
+		worker.Close()
 	}, nil
 }
 

@@ -163,6 +163,7 @@ func (l *Leases) LeaseDueEffects(
 	return leased
 }
 
+// isMessage reports whether an effect needs no payment account: it goes to a person, a webhook or a voucher shop.
 func isMessage(kind holdfast.EffectKind) bool {
-	return kind == holdfast.EffectReceipt || kind == holdfast.EffectNotify
+	return kind == holdfast.EffectReceipt || kind == holdfast.EffectNotify || kind.IsOfVoucher()
 }

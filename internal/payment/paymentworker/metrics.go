@@ -20,7 +20,7 @@ func (s *Stats) Collectors() (all []prometheus.Collector) {
 	}
 	counter("leases_total", "Requests to lease effects.", nil, s.LeaseRequests.Load)
 	counter("lease_failures_total", "Failed requests to lease effects.", nil, s.LeaseFailures.Load)
-	for kind := holdfast.EffectCheckStatus; kind <= holdfast.EffectNotify; kind++ {
+	for kind := holdfast.EffectCheckStatus; kind <= holdfast.EffectKindMax; kind++ {
 		e := &s.Effects[kind]
 		for end, f := range map[string]func() uint64{"acknowledged": e.Acknowledged.Load, "retried": e.Retried.Load,
 			"failed": e.Failed.Load, "abandoned": e.Abandoned.Load} {

@@ -13,8 +13,8 @@ import (
 type Stats struct {
 	LeaseRequests, LeaseFailures atomic.Uint64 // requests to lease effects, and those that failed
 
-	Effects       [holdfast.EffectNotify + 1]EffectStats // indexed by effect kind
-	ProviderCalls [payment.NumPriorityClasses]CallStats  // indexed by priority class
+	Effects       [holdfast.EffectKindMax + 1]EffectStats // indexed by effect kind
+	ProviderCalls [payment.NumPriorityClasses]CallStats   // indexed by priority class
 
 	// Done, Failed and Retried count the results of effects (such as captures and refunds) that the worker reported to
 	// the shard. Unacknowledged counts results that could not be committed to the shard's log.

@@ -45,7 +45,7 @@ type Config struct {
 	// ConcurrentEffectsMax limits how many effects run at once. The payment provider and each of the Handlers get this
 	// limit separately. Zero means ConcurrentEffectsMaxDefault.
 	ConcurrentEffectsMax int
-	// Handlers send emails to buyers and webhooks to organizers. If a kind of email or webhook has no handler here, this
+	// Handlers send emails to buyers and webhooks to organizers, and change voucher shops. If a kind has no handler here, this
 	// worker leaves it to other workers.
 	Handlers map[holdfast.EffectKind]EffectHandler
 	// PrepareShard, unless it is nil, is called for each shard that Run finds, until it succeeds.
@@ -308,14 +308,19 @@ type externalService struct {
 }
 
 // splitByService groups the effect kinds by the external service that they need: one group for the payment provider,
-// and one for each configured handler. Offers and bulk email have one more, so that they never take the slots of tickets.
+// one for voucher shops, and one for each other handler. Offers and bulk email have one more, so that they never take the slots of tickets.
 func (w *Worker) splitByService() []externalService {
 	var all []externalService
 	if w.cfg.Provider != nil {
 		all = append(all, externalService{workerName: w.name, isProvider: true, kinds: []holdfast.EffectKind{
 			holdfast.EffectCheckStatus, holdfast.EffectCapture, holdfast.EffectVoid, holdfast.EffectRefund}})
 	}
+	vouchers := externalService{workerName: w.name + "/vouchers"}
 	for _, kind := range slices.Sorted(maps.Keys(w.cfg.Handlers)) {
+		if kind.IsOfVoucher() {
+			vouchers.kinds = append(vouchers.kinds, kind)
+			continue
+		}
 		service := externalService{workerName: w.name + "/" + kind.String(), kinds: []holdfast.EffectKind{kind}}
 		if kind == holdfast.EffectReceipt {
 			service.emails = []holdfast.EmailPriority{holdfast.EmailTransactional}
@@ -323,6 +328,9 @@ func (w *Worker) splitByService() []externalService {
 				emails: []holdfast.EmailPriority{holdfast.EmailOffer, holdfast.EmailBulk}})
 		}
 		all = append(all, service)
+	}
+	if len(vouchers.kinds) > 0 {
+		all = append(all, vouchers)
 	}
 	for i := range all {
 		all[i].slots = make(chan struct{}, w.cfg.ConcurrentEffectsMax)

@@ -175,7 +175,8 @@ func CheckBatch(
 			}
 		}
 		if caller.User.Role != holdfast.NoRole {
-			if err := cmp.Or(checkCharge(caller, d, cmd), checkOrganization(caller, d, cmd, organizationOf)); err != nil {
+			if err := cmp.Or(checkCharge(caller, d, cmd), checkVoucherOwner(caller, d, cmd, organizationOf),
+				checkOrganization(caller, d, cmd, organizationOf)); err != nil {
 				return err
 			}
 		}
@@ -209,6 +210,22 @@ func checkCharge(caller Caller, d *command.Decoder, cmd []byte) error {
 		return denied(caller, "settle the charge of a voucher")
 	}
 	return err
+}
+
+// checkVoucherOwner keeps a user from naming another organization's voucher, which a worker would then charge.
+func checkVoucherOwner(caller Caller, d *command.Decoder, cmd []byte, organizationOf func(holdfast.EventID) (string, error)) error {
+	if command.KindOf(cmd) != command.KindFor[command.UseVoucher]() {
+		return nil
+	}
+	c, err := d.Decode(cmd)
+	if err != nil || c.(*command.UseVoucher).Step != command.VoucherNote {
+		return err
+	}
+	organization, err := organizationOf(c.(*command.UseVoucher).Voucher.Order.Event())
+	if err != nil {
+		return err
+	}
+	return CheckEvent(caller, organization)
 }
 
 // checkOrganization returns an error if a user's command changes something that belongs to another organization.

@@ -69,11 +69,26 @@ func TestUsersReserveVouchersButDoNotSettleThem(t *testing.T) {
 	}
 }
 
+func TestAUserAppliesOnlyVouchersOfTheirOrganization(t *testing.T) {
+	var d command.Decoder
+	owners := map[holdfast.EventID]string{1: "acme", 2: "acme", 3: "other"}
+	organizationOf := func(event holdfast.EventID) (string, error) { return owners[event], nil }
+	for events, isAllowed := range map[[2]holdfast.EventID]bool{{1, 2}: true, {1, 3}: false, {3, 2}: false} {
+		voucher := holdfast.TicketID{Order: holdfast.OrderID(holdfast.CommandID{1}.ForEvent(events[1])), Number: 1}
+		batch := command.Append(nil, &command.UseVoucher{Header: command.Header{Event: events[0]}, Use: holdfast.VoucherUseID{1},
+			Step: command.VoucherNote, Voucher: voucher, Amount: holdfast.Money{AmountMinor: 1, Currency: "eur"}})
+		if err := CheckBatch(user(holdfast.RoleBoxOffice), &d, batch, organizationOf); isAllowed != (err == nil) {
+			t.Errorf("a hold of %s with a voucher of %s: %v", events[0], events[1], err)
+		}
+	}
+}
+
 func TestBatchIsRefusedForOneForbiddenCommand(t *testing.T) {
 	var d command.Decoder
 	for _, row := range Commands() {
 		kind := kindNamed(t, row.Name)
-		if kind == command.KindSell || kind == command.KindFor[command.ChargeVoucher]() || kind.ForDirectory() && kind.Roles()&role.AnyUser != 0 {
+		isOfVoucher := kind == command.KindFor[command.ChargeVoucher]() || kind == command.KindFor[command.UseVoucher]()
+		if kind == command.KindSell || isOfVoucher || kind.ForDirectory() && kind.Roles()&role.AnyUser != 0 {
 			// Skip these kinds: their access check reads the command's body, and the test's commands have only a
 			// header.
 			continue

@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/payment/voucherworker"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/simulation/company"
 	"github.com/holdfast-db/holdfast/internal/store/person"
@@ -148,7 +149,7 @@ func (s *Site) Serve(changes ...func(*frontend.Config)) *Frontend {
 	s.must(err)
 	worker := webtest.StartWorker(s.tb,
 		paymentworker.Config{Client: c, Provider: provider, Name: "companytest", ReconcileEvery: -1,
-			Traits: s.vault(c).AccountKey})
+			Traits: s.vault(c).AccountKey, Handlers: voucherworker.Worker{Client: c, Vault: s.vault(c)}.Handlers(nil)})
 	info := webtest.SandboxInfo(s.Sandbox)
 	cfg := frontend.Config{Client: c, Identity: s.paymentFrontend, Persons: s.vault(c), Email: s.Mailbox, Mailbox: s.Mailbox,
 		Payments: checkout.NewDirectPayments(c, provider, worker, info), Sandbox: s.Sandbox.Handler()}

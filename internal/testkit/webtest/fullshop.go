@@ -34,6 +34,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/payment/voucherworker"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/store/person"
@@ -171,7 +172,7 @@ func NewFullShop(t *testing.T, file string) *FullShop {
 		s.Dates = append(s.Dates, e.EventRef)
 	}
 	g.Event = s.Dates[0]
-	s.Bank.Handlers = s.effectHandlers(g)
+	s.Bank.Handlers = voucherworker.Worker{Client: g.Client, Vault: s.Vault}.Handlers(s.effectHandlers(g))
 	s.Frontend = g.Serve(s.Bank.Configure, func(c *frontend.Config) {
 		c.Persons = s.Vault
 		c.Email = s

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/paymentworker"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/payment/voucherworker"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -215,7 +216,7 @@ func (s *LiveShop) payments(options []func(*checkout.ProviderInfo),
 		Name:           "webtest",
 		RateLimits:     s.providerLimits,
 		ReconcileEvery: -1,
-		Handlers:       handlers,
+		Handlers:       voucherworker.Worker{Client: s.client, Vault: vault}.Handlers(handlers),
 		Traits:         vault.AccountKey,
 	})
 	public := SandboxInfo(sandboxServer)
