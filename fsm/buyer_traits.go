@@ -241,7 +241,7 @@ func (m *Machine) traitsOfBuyer(e *event, h *holdRecord, traits holdfast.Traits)
 // checkTraitsOfHold takes the checkout of a hold, or of an unpaid order, through the gate, also with the cards
 // that have paid for its vouchers.
 func (m *Machine) checkTraitsOfHold(e *event, h *holdRecord, traits *holdfast.Traits) holdfast.Outcome {
-	if *traits == noTraits {
+	if *traits == noTraits && (!e.hasVouchers(h.ID) || m.state.isAtCounter(h)) {
 		return holdfast.OK
 	}
 	path := pathCheckout

@@ -45,6 +45,9 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 
 	m.cancelLinksOfTicketHolders(dates)
 	for _, date := range dates {
+		if c.CreditDays > 0 && !date.spec.Vouchers.Enabled {
+			date.Life.CreditChoiceUntilMs = m.state.wallMs + int64(c.CreditDays)*24*3_600_000
+		}
 		m.cancelDate(date, c.Text)
 	}
 	return holdfast.OK

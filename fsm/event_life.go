@@ -31,6 +31,8 @@ type lifecycle struct {
 	EmptiedMs   int64 `cbor:"5,keyasint,omitzero"`
 	// ScansUnderOtherDays is the last scan before the event's days last changed. The audit judges only later ones.
 	ScansUnderOtherDays scanSlot `cbor:"6,keyasint,omitzero"`
+	// CreditChoiceUntilMs is when the refunds of a cancellation go to the provider, unless buyers have chosen credit; 0: at once.
+	CreditChoiceUntilMs int64 `cbor:"7,keyasint,omitzero"`
 }
 
 // liveEvent returns the event with this id; nil if the shard does not have it, or if it is deleted.

@@ -191,6 +191,10 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	order := m.state.holds.At(slot).Order
 	o := m.state.orders.At(order)
 	switch {
+	case c.AsCredit && m.state.eventOf(o).spec.Vouchers.Enabled:
+		return holdfast.VoucherNotAccepted
+	case c.OnlyRefunds:
+		return m.chooseRefunds(o, c)
 	case m.state.openTickets(o).isEmpty():
 		return holdfast.OK
 	case m.state.returnableTickets(order).isEmpty():
@@ -202,8 +206,9 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 		other := m.state.orders.At(each)
 		tickets := m.state.returnableTickets(each)
 		if m.state.eventOf(other).id == c.Event && !tickets.isEmpty() && !m.state.refundsWait(other) {
-			plan := m.refundInFull(each, tickets, true)
-			m.notifyOfRefundWithoutMoney(&plan)
+			plans := m.state.planInFull(other, ticketsByOrder{each: tickets})
+			m.applyRefundsAs(payoutChoice{asCredit: c.AsCredit}, plans, true)
+			m.notifyOfRefundWithoutMoney(&plans[0])
 		}
 	}
 	return holdfast.OK

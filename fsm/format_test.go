@@ -25,7 +25,8 @@ func releasedSnapshot(t testing.TB) []byte {
 // withoutLaterFields removes the fields that answers have gained since v0.1.0, if they are zero.
 var withoutLaterFields = strings.NewReplacer(
 	" Vouchers:{Enabled:false}", "", " Voucher:"+holdfast.TicketID{}.String()+" VoucherUse:"+fmt.Sprint(holdfast.VoucherUseID{}), "",
-	" Payment:0 IsSurplus:false", "", " Vouchers:[]", "", " Card:"+fmt.Sprint(holdfast.Trait{})+" Subject:", " Subject:",
+	" Payment:0 IsSurplus:false", "", " Vouchers:[]", "", " ChoiceUntil:"+time.Time{}.String(), "",
+	" Card:"+fmt.Sprint(holdfast.Trait{})+" Subject:", " Subject:",
 	" SurplusMinor:0 IsReturnedRefund:false BankEntry:"+fmt.Sprint(holdfast.BankEntryID{})+" BookedOn:"+time.Time{}.String(), "",
 	" UnassignedMinor:0", "", " ReportFirst:false", "", " HasSiteBeacon:false", "", " NoBeacon:false", "",
 	" RenamedEntrances:[]", "", " HasBankTransfer:false OffersBankTransfer:false", "", " BankTransfer:false BankTransferDays:0", "")

@@ -31,6 +31,7 @@ func (s *state) refundsWait(o *orderRecord) bool {
 type payoutChoice struct {
 	byStaff   bool // the sender pays out what staff have taken; otherwise that becomes due
 	manual    bool // the sender pays out all of it
+	asCredit  bool // the buyer wants credit; what cannot be that goes back as money
 	method    holdfast.PaymentMethod
 	reference string
 }
@@ -41,6 +42,9 @@ func (s *state) planPayouts(funds []fund, how payoutChoice, planned []refundReco
 		for _, source := range s.splitFund(f, planned) {
 			r := refundRecord{Payer: f.payer, Payment: source.number, GrantedMs: s.wallMs, AmountMinor: source.minor,
 				Method: source.method, Stage: refundDue}
+			if how.asCredit && s.mayGiveCredit(f) {
+				r.Method = holdfast.ByVoucher
+			}
 			if r.Method == holdfast.ByVoucher { // staff do not turn a voucher into cash
 				r.Stage = refundPaid
 			} else if how.manual && !r.Method.IsManual() {

@@ -81,7 +81,11 @@ func (m *Machine) checkRefund(c *command.Refund) (plans refundPlans, _ holdfast.
 		}
 	}
 
-	refunds := plans.payOut(s, payoutChoice{byStaff: true, manual: c.IsManual(), method: c.Method, reference: c.ManualReference})
+	refunds := plans.payOut(s, payoutChoice{byStaff: true, manual: c.IsManual(), asCredit: c.AsCredit, method: c.Method,
+		reference: c.ManualReference})
+	if outcome := s.checkCredit(s.orders.At(named), refunds); c.AsCredit && outcome != holdfast.OK {
+		return nil, outcome
+	}
 	isAsPreviewed := c.ExpectedMinor == plans.owed() && c.ExpectedMethod == holdfast.ManualMethodOf(s.payoutViews(refunds))
 	if c.ExpectedMinor != 0 && !isAsPreviewed {
 		return nil, holdfast.AmountMismatch

@@ -129,7 +129,12 @@ func (m *Machine) refundInFull(order orderSlot, tickets ticketSet, returnSeats b
 
 // applyRefunds pays out and applies a refund that the shard makes by itself.
 func (m *Machine) applyRefunds(plans refundPlans, returnSeats bool) {
-	plans.payOut(&m.state, payoutChoice{})
+	m.applyRefundsAs(payoutChoice{}, plans, returnSeats)
+}
+
+// applyRefundsAs is applyRefunds for a buyer who has said how they want their money.
+func (m *Machine) applyRefundsAs(how payoutChoice, plans refundPlans, returnSeats bool) {
+	plans.payOut(&m.state, how)
 	for i := range plans {
 		m.applyRefund(&plans[i], returnSeats)
 	}

@@ -237,7 +237,8 @@ func (m *Machine) enqueueRefund(payment paymentSlot) {
 	if p.State != holdfast.PaymentCaptured || p.refundsWait() {
 		return
 	}
-	if p.Effect != 0 {
+	m.takeBackDelayedRefunds(payment)
+	if p = m.state.payments.At(payment); p.Effect != 0 {
 		if x := m.state.effects.At(p.Effect); !x.isPendingAtBank() && x.State != holdfast.EffectDeadLettered {
 			return
 		}
@@ -247,7 +248,9 @@ func (m *Machine) enqueueRefund(payment paymentSlot) {
 		return
 	}
 	m.editPayment(payment).Effect = 0 // the earlier one stays in the outbox
-	m.failIfDisconnected(m.addRefundEffect(payment, due))
+	effect := m.addRefundEffect(payment, due)
+	m.delayForChoice(effect, due)
+	m.failIfDisconnected(effect)
 }
 
 // addRefundEffect adds a pending effect for some refunds of a payment, and returns its slot. It becomes the payment's
@@ -277,6 +280,9 @@ func (m *Machine) addFailedRefund(payment paymentSlot, all []refundRecord, code 
 
 // markRefunded records that staff have paid out a refund that was due or has failed, or what they have found at the provider.
 func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
+	if c.AsCredit {
+		return m.markRefundedAsCredit(c)
+	}
 	payment, named, outcome := m.findRefundsToPayOut(c)
 	if outcome != holdfast.OK {
 		return outcome
@@ -406,7 +412,7 @@ func (s *state) refundViews(o *orderRecord) (views []holdfast.Refund) {
 		v := holdfast.Refund{Number: r.Number, State: s.refundState(&r, s.paymentOf(r.Payer)), Method: r.Method, Entry: r.Entry,
 			AmountMinor: r.AmountMinor, Tickets: r.Tickets.numbers(), GrantedAt: holdfast.WallTime(r.GrantedMs),
 			PaidAt: holdfast.WallTime(r.PaidMs), Author: s.eventOf(o).cashier(r.Cashier), Reference: r.Reference.String(),
-			Payment: r.Payment, IsSurplus: r.IsSurplus}
+			Payment: r.Payment, IsSurplus: r.IsSurplus, ChoiceUntil: holdfast.WallTime(s.choiceUntilMs(&r))}
 		if r.Payer != r.Order {
 			v.Payer = s.orderID(r.Payer)
 		}

@@ -83,6 +83,7 @@ func (t *ticketRecord) fields(c *wire.Codec) {
 	wire.Int(c, 12, &t.FeeMinor)
 	wire.Int(c, 13, &t.TaxMinor)
 	wire.Int(c, 14, &t.FeeTaxMinor)
+	c.Bool(20, &t.WantsCredit)
 }
 
 func quoteField(c *wire.Codec, n wire.Number, q *eventspec.Quote) {

@@ -27,6 +27,8 @@ type ticketRecord struct {
 	// or a guest's ticket, by waiving what an exchange costs, or by reseating. See planResale.
 	IsGift  bool
 	Returns uint8 // how often it was returned for resale
+	// WantsCredit says that the buyer has chosen credit at its latest return.
+	WantsCredit bool
 
 	Continues, Original holdfast.TicketNumber // see holdfast.Ticket
 }

@@ -37,6 +37,7 @@ func (m *Machine) returnTicket(c *command.ReturnTicket) holdfast.Outcome {
 	m.editDetails(t.order).ForResale.add(ticketAt(t.index))
 	ticket := m.state.tickets.Edit(t.slot)
 	ticket.Returns++
+	ticket.WantsCredit = c.AsCredit
 	m.resales[resaleSeat{t.e.index, ticket.Seat}] = t.order
 	t.e.units.SetReturned(ticket.Seat, true)
 	m.record(t.order, changeReturned.of(ticketAt(t.index), 0))
@@ -238,7 +239,7 @@ func (m *Machine) refundResales() {
 			continue
 		}
 		plans := m.state.planResale(e, order, index, t)
-		m.applyRefunds(plans, false)
+		m.applyRefundsAs(payoutChoice{asCredit: t.WantsCredit}, plans, false)
 		m.notifyOfRefundWithoutMoney(&plans[0])
 	}
 }

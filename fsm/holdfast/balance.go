@@ -165,6 +165,18 @@ type Refund struct {
 	// Only a failed refund has these: the effect that RetryEffect takes, on the payer's event, and the reason.
 	Effect EffectID `cbor:",omitzero"`
 	Code   string   `cbor:",omitzero"` // the provider's error code, or CodeAccountDisconnected
+	// ChoiceUntil is set while a pending refund waits for its buyer, who may take it as credit. The provider gets it afterwards.
+	ChoiceUntil time.Time `cbor:",omitzero"`
+}
+
+// CreditChoiceDaysMax is the longest that the refunds of a cancellation can wait for their buyers' choice.
+const CreditChoiceDaysMax = 14
+
+// MayBecomeCredit reports whether the buyer can take the refund as credit, if the organization has a voucher shop. One that is due
+// by bank transfer may be in a file for the bank already, so only staff can change that.
+func (r Refund) MayBecomeCredit() bool {
+	isAtCounter := (r.Method == InCash || r.Method == ByCard) && !r.IsSurplus
+	return !r.ChoiceUntil.IsZero() || r.State == RefundHasFailed || r.State == RefundIsDue && isAtCounter
 }
 
 // CodeAccountDisconnected is the error code of a refund that no worker can send, because the organizer has disconnected
@@ -221,14 +233,14 @@ func (o *Order) RefundsIn(states ...RefundState) []Refund {
 type Payout struct {
 	Method      PaymentMethod
 	AmountMinor int64
-	// State is RefundIsPaid if the sender pays it out now. RefundHasFailed: a disconnected account, or a chargeback.
+	// State is RefundIsPaid if the sender pays it out now, or if it is credit. RefundHasFailed: a disconnected account, or a chargeback.
 	State RefundState
 }
 
 // ManualMethodOf returns the method of the first payout that the sender pays out, or 0.
 func ManualMethodOf(payouts []Payout) PaymentMethod {
 	for _, p := range payouts {
-		if p.State == RefundIsPaid {
+		if p.State == RefundIsPaid && p.Method.IsManual() {
 			return p.Method
 		}
 	}

@@ -375,6 +375,8 @@ const (
 	VoucherLimit Outcome = 115
 	// VoucherUnusable: the voucher is unknown, is not valid for this event or now, or lacks the amount.
 	VoucherUnusable Outcome = 116
+	// CreditUnavailable: the refund cannot be credit, because its money is on its way back, is not captured, or is disputed.
+	CreditUnavailable Outcome = 117
 
 	// SeatTaken: the command cannot block or unblock a seat, or reseat an order to it, because the seat is held or sold.
 	// The result names the seat.
@@ -404,7 +406,7 @@ func Outcomes() []Outcome {
 		PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
 		PaymentInUse, InvoiceRefused, BuyerBanned, MailboxHasEntry, MailboxOverLimit, CardOverLimit, MailboxHasTransfer, DecisionsFull,
 		OrderUnknown, InvoiceNotOpen, PaymentFixed, RefundUnknown, OrderNotPaid, OrderDisputed, DisputesFull,
-		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutEmail, AccountDisconnected, RefundPending,
+		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutEmail, AccountDisconnected, RefundPending, CreditUnavailable,
 		RefundTooLarge, LedgerFull, RefundOwed, NotesFull, NoteUnknown, BuyerStillNeeded, NoFeesToRefund, PaymentLinkLimit,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
 		TicketNotValid, TicketUsed, TransferAlreadyPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, ChangeNotAllowed,
@@ -737,6 +739,8 @@ var outcomeTexts = map[Outcome]outcomeText{
 	VoucherNotAccepted: {"voucher_not_accepted", "a voucher cannot pay for this; nothing was charged: pay in another way"},
 	VoucherLimit:       {"voucher_limit", "no more vouchers can be added now; nothing was charged: pay the rest in another way"},
 	VoucherUnusable:    {"voucher_unusable", "this voucher cannot be used; nothing was charged: check its code and its balance"},
+	CreditUnavailable: {"credit_unavailable",
+		"this refund cannot be taken as credit now, because its money is on its way or is disputed; nothing was changed"},
 	HoldAwaitsTransfer: {"hold_awaits_transfer",
 		"these seats are held for a bank transfer; nothing was changed: pay it, or withdraw it"},
 	BankTransferUnavailable: {"bank_transfer_unavailable",

@@ -140,6 +140,7 @@ const pinnedOutcomes = `
 106 order_without_email
 155 account_disconnected
 107 refund_pending
+117 credit_unavailable
 108 refund_too_large
 109 ledger_full
 156 refund_owed

@@ -199,12 +199,15 @@ type CancelEvent struct {
 	Text    string `cbor:"2,keyasint,omitzero"`           // the organizer's own words in the email; may be empty
 	// AllDates also cancels each other published date of the show that has not started.
 	AllDates bool `cbor:"3,keyasint,omitzero"`
+	// CreditDays lets buyers choose credit for so many days. Then the provider refunds the rest. The sender must have checked that
+	// there is a voucher shop.
+	CreditDays uint8 `cbor:"4,keyasint,omitzero"`
 }
 
 var _ = declare[CancelEvent](122, "cancel_event", owners, audited)
 
 func (c *CancelEvent) Validate() error {
-	return validMessage(c.Text, 0)
+	return cmp.Or(validMessage(c.Text, 0), inRange("credit_days", c.CreditDays, 0, holdfast.CreditChoiceDaysMax))
 }
 
 // EmailHolders emails the organizer's own words to each person who holds a ticket of the event.

@@ -44,6 +44,8 @@ type Refund struct {
 	// LinkedTickets are refunded together with Seats: at most holdfast.UnitsPerHoldMax open tickets of the purchase's other
 	// orders. For any other ticket the outcome is holdfast.SeatNotInOrder.
 	LinkedTickets []holdfast.TicketID `cbor:"14,keyasint,omitempty"`
+	// AsCredit: the buyer has asked for credit instead of money. The sender must have checked that there is a voucher shop.
+	AsCredit bool `cbor:"20,keyasint,omitzero"`
 }
 
 var _ = declare[Refund](73, "refund", owners|role.BoxOffice|role.Support, priority|audited|keyed)
@@ -55,6 +57,8 @@ func (c *Refund) Validate() error {
 	switch {
 	case c.Method > holdfast.ByBankTransfer:
 		return validMethod(c.Method)
+	case c.AsCredit && c.IsManual():
+		return malformed("as_credit", "give neither a method nor a reference with it; nothing was refunded")
 	case c.OnlyFees && (c.NoTickets || c.ReturnSeats || c.NamesTickets() || c.Amount != holdfast.Money{}):
 		return malformed("only_fees", "give neither tickets nor an amount with it; nothing was refunded")
 	case c.NoTickets && c.Amount == holdfast.Money{}:
@@ -125,6 +129,11 @@ func (c *ReseatOrder) Validate() error {
 type ReturnOrder struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+	// AsCredit: the buyer wants credit instead of money. The sender must have checked that there is a voucher shop.
+	AsCredit bool `cbor:"2,keyasint,omitzero"`
+	// OnlyRefunds returns no ticket, and applies the choice to the purchase's refunds that holdfast.Refund.MayBecomeCredit. Without
+	// AsCredit, those that wait for the choice go to the provider now.
+	OnlyRefunds bool `cbor:"3,keyasint,omitzero"`
 }
 
 var _ = declare[ReturnOrder](111, "return_order", frontends, priority)

@@ -75,11 +75,16 @@ type MarkRefunded struct {
 	// AtProvider is what staff have found at the provider for a pending refund whose account is disconnected, so that no
 	// worker can ask. After holdfast.EffectDone the provider has paid it, and after holdfast.EffectFailed staff have.
 	AtProvider holdfast.EffectResult `cbor:"6,keyasint,omitzero"`
+	// AsCredit is as in Refund. It also takes a refund that waits for its buyer's choice.
+	AsCredit bool `cbor:"7,keyasint,omitzero"`
 }
 
 var _ = declare[MarkRefunded](83, "mark_refunded", owners|role.BoxOffice|role.Support, audited|keyed)
 
 func (c *MarkRefunded) Validate() error {
+	if c.AsCredit && (c.Effect != 0 || c.Method != 0 || c.Reference != "" || c.AtProvider != 0) {
+		return malformed("as_credit", "give only the refund with it; nothing was changed")
+	}
 	return cmp.Or(
 		validText("reference", c.Reference, 0, ReferenceBytesMax),
 		validMethod(c.Method),

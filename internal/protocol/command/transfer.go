@@ -75,6 +75,8 @@ type ReturnTicket struct {
 	Order   holdfast.OrderID      `cbor:"1,keyasint,omitzero"`
 	Ticket  holdfast.TicketNumber `cbor:"2,keyasint,omitzero"`
 	Version uint32                `cbor:"3,keyasint,omitzero"`
+	// AsCredit is as in ReturnOrder.
+	AsCredit bool `cbor:"4,keyasint,omitzero"`
 }
 
 var _ = declare[ReturnTicket](108, "return_ticket", frontends, keyed)
