@@ -77,9 +77,10 @@ type coldDate struct {
 	Event holdfast.EventID
 	show  holdfast.EventID // ColdShow.Event
 	Listing
-	closedMs int64 // wall clock since which the sale is known to be closed
-	indexed  indexedEvent
-	problems coldProblems
+	closedMs  int64 // wall clock since which the sale is known to be closed
+	indexed   indexedEvent
+	problems  coldProblems
+	attendees coldAttendees
 }
 
 func (c *ColdShow) id() holdfast.EventID { return c.Event }
@@ -225,4 +226,5 @@ func (date *coldDate) fields(c *wire.Codec) {
 	wire.Uint(c, 11, &date.problems.refundsDue)
 	wire.Uint(c, 12, &date.problems.openInvoices)
 	wire.Int(c, 13, &date.problems.invoicesDueMs)
+	c.Group(20, func() { date.attendees.fields(c) })
 }

@@ -106,7 +106,9 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	var kept []*coldDate
 	for _, date := range dates {
 		show.Sold += int(date.units.Total()[holdfast.Sold])
-		kept = append(kept, newColdDate(date, show, digests[date.id]))
+		cold := newColdDate(date, show, digests[date.id])
+		cold.attendees = s.coldAttendeesOf(date)
+		kept = append(kept, cold)
 	}
 	s.coldShows = s.coldShows.with(show)
 	s.coldDates = s.coldDates.with(kept...)

@@ -73,6 +73,11 @@ func (m *Machine) checkAccess(
 		return 0, holdfast.CodeRequired
 	case code == holdfast.AccessCode{}:
 		return 0, holdfast.OK
+	case e.audience == eventspec.ForAttendees && needsCode:
+		if code != eventspec.AttendeeCode {
+			return 0, holdfast.CodeInvalid
+		}
+		return 0, holdfast.OK
 	case e.audience == eventspec.ForAddresses && needsCode:
 		if _, invited := slices.BinarySearchFunc(e.currentPhase().Addresses, code, compareCodes); !invited {
 			return 0, holdfast.CodeInvalid

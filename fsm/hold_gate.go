@@ -250,7 +250,7 @@ func (m *Machine) checkAccessRules(e *event, p *ticketPlan, rules gateRules) hol
 	if p.tickets > 0 && p.code != 0 && !m.codeIsValid(e, p.code) {
 		p.code = 0
 	}
-	needsCode := e.audience == eventspec.ForAddresses || e.audience == eventspec.ForCodes && p.code == 0
+	needsCode := e.audience.NeedsAddress() || e.audience == eventspec.ForCodes && p.code == 0
 	keepsSeats := p.hold != 0 && p.tickets == 0
 	if rules&ruleCode == 0 || (keepsSeats || !needsCode) && p.givenCode == (holdfast.AccessCode{}) {
 		return holdfast.OK

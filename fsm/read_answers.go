@@ -103,6 +103,7 @@ var machineAnswers = query.Table(
 	query.Answer(query.PaymentLinks, answerPaymentLinks),
 	query.Answer(query.BankTransfers, answerBankTransfers),
 	query.Answer(query.Voucher, answerVoucher),
+	query.Answer(query.IsAttendee, answerIsAttendee),
 	query.Answer(query.Attention, answerAttention),
 	query.Answer(query.OrderHistory, answerOrderHistory),
 	query.Answer(query.OrderPosition, answerOrderPosition),

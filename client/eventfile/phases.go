@@ -26,9 +26,11 @@ type Phase struct {
 	Opens Time `yaml:"opens,omitempty" jsonschema:"required" example:"2027-01-12 10:00"`
 	// When it closes, such as `1h before start`. Without it, when the next phase or its waiting room opens.
 	Closes Time `yaml:"closes,omitempty" example:"2027-01-14 22:00"`
-	// Who may buy: `everyone`, `codes` for buyers with an access code (see `holdfast code`), or a list of email
-	// addresses. For a list, set the queue's `identity: link`.
+	// Who may buy: `everyone`, `codes` for buyers with an access code (see `holdfast code`), `attendees` of
+	// earlier events, or a list of email addresses. For the last two, set the queue's `identity: link`.
 	Audience Audience `yaml:"audience,omitempty" default:"everyone" example:"codes"`
+	// For `audience: attendees`: buyers must have been to one of the organization's events before this day.
+	AttendedBefore string `yaml:"attended_before,omitempty" example:"2027-01-01"`
 	// Names of the allocations that are on sale. `public` are the seats that are in no allocation.
 	Allocations []string `yaml:"allocations,omitempty" default:"public" example:"[public, members]"`
 	// Largest order, instead of `rules.seats_per_hold`.
@@ -57,13 +59,14 @@ func (f *Phase) links(spec any) []link {
 	}
 }
 
-// Audience says who may buy during a sale phase: "everyone", "codes" (holders of an access code), or a list of email
+// Audience says who may buy during a sale phase: "everyone", "codes" (holders of an access code), "attendees", or a list of email
 // addresses. An exported event file has hashes in place of the addresses, because the cluster stores only hashes.
 type Audience []string
 
 const (
-	audienceEveryone = "everyone"
-	audienceCodes    = "codes"
+	audienceEveryone  = "everyone"
+	audienceCodes     = "codes"
+	audienceAttendees = "attendees"
 )
 
 // UnmarshalYAML implements yaml.Unmarshaler.
@@ -77,7 +80,7 @@ func (a *Audience) UnmarshalYAML(n *yaml.Node) error {
 
 // MarshalYAML implements yaml.Marshaler.
 func (a Audience) MarshalYAML() (any, error) {
-	if len(a) == 1 && a[0] == audienceCodes {
+	if len(a) == 1 && (a[0] == audienceCodes || a[0] == audienceAttendees) {
 		return a[0], nil
 	}
 	return []string(a), nil
@@ -93,12 +96,13 @@ func (f *reader) readPhases(in []Phase) {
 		field := fmt.Sprintf("phases[%d]", i)
 		f.fileFields[field+".join"] = field + ".join_before"
 		f.readAudience(p.Audience, out, field+".audience")
+		out.AttendedBefore = p.AttendedBefore
 		out.Ballot = f.readBallot(p.Ballot, field+".ballot")
 		for _, name := range p.Allocations {
 			out.Allocations = append(out.Allocations, f.allocationNamed(name, field+".allocations"))
 		}
 		slices.Sort(out.Allocations)
-		if p.WaitingRoom || out.Audience == eventspec.ForAddresses {
+		if p.WaitingRoom || out.Audience.NeedsAddress() {
 			f.spec.Queue.Enabled = true // such a phase needs the queue, even if the file has no queue block
 		}
 	}
@@ -111,6 +115,9 @@ func (f *reader) readAudience(in Audience, out *eventspec.Phase, field string) {
 	case len(in) == 1 && in[0] == audienceCodes:
 		out.Audience = eventspec.ForCodes
 		return
+	case len(in) == 1 && in[0] == audienceAttendees:
+		out.Audience = eventspec.ForAttendees
+		return
 	}
 	out.Audience = eventspec.ForAddresses
 	for _, text := range in {
@@ -118,7 +125,7 @@ func (f *reader) readAudience(in Audience, out *eventspec.Phase, field string) {
 		if err != nil {
 			address, err := email.Parse(text)
 			if err != nil {
-				f.addError(field, "%q is neither everyone, codes nor an email address", text)
+				f.addError(field, "%q is neither everyone, codes, attendees nor an email address", text)
 			}
 			code = address.AccessCode()
 		}
@@ -146,8 +153,12 @@ func formatPhases(out []Phase, s *eventspec.Spec) {
 		p := &s.Phases[i]
 		file := &out[i]
 		file.Ballot = formatBallot(p)
-		if p.Audience == eventspec.ForCodes {
+		file.AttendedBefore = p.AttendedBefore
+		switch p.Audience {
+		case eventspec.ForCodes:
 			file.Audience = Audience{audienceCodes}
+		case eventspec.ForAttendees:
+			file.Audience = Audience{audienceAttendees}
 		}
 		for _, a := range p.Addresses {
 			file.Audience = append(file.Audience, a.String())

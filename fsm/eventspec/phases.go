@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -36,6 +37,8 @@ type Phase struct {
 	Ballot BallotRules `cbor:"11,keyasint,omitzero"`
 	// ID stays when the phase is renamed. It is optional in a written spec: see Spec.WithIDs.
 	ID string `cbor:"12,keyasint,omitzero"`
+	// AttendedBefore is a day at the venue, such as 2027-01-31. It is set if Audience is ForAttendees.
+	AttendedBefore string `cbor:"13,keyasint,omitzero"`
 }
 
 // Audience says who may buy in a phase.
@@ -46,7 +49,16 @@ const (
 	ForEveryone  Audience = 0
 	ForCodes     Audience = 1 // holders of an access code
 	ForAddresses Audience = 2 // people who have confirmed one of Phase.Addresses
+	// ForAttendees: people who have confirmed an address with which they attended an event of the organization before
+	// Phase.AttendedBefore.
+	ForAttendees Audience = 3
 )
+
+// AttendeeCode is the access code with which a program vouches that a buyer belongs to ForAttendees. No typed code has this hash.
+var AttendeeCode = holdfast.AccessCode{1}
+
+// NeedsAddress reports whether buyers show that they belong to the audience by confirming an email address.
+func (a Audience) NeedsAddress() bool { return a == ForAddresses || a == ForAttendees }
 
 // Limits and defaults of phases.
 const (
@@ -270,11 +282,15 @@ func (s *Spec) validatePhase(field string, i int) error {
 		return invalid(field+".seats_per_order", "%d, at most %d", p.SeatsPerOrder, holdfast.UnitsPerHoldMax)
 	case p.WaitingRoom && !s.Queue.Enabled:
 		return invalid("queue", "phase %q has a waiting room, so the event needs queue rules", p.Name)
-	case p.Audience > ForAddresses:
+	case p.Audience > ForAttendees:
 		return invalid(field+".audience", "unknown audience %d", p.Audience)
 	case (p.Audience == ForAddresses) != (len(p.Addresses) > 0):
 		return invalid(field+".audience", "%d email addresses for audience %d", len(p.Addresses), p.Audience)
-	case p.Audience == ForAddresses && s.Queue.Identity != ByLink:
+	case p.Audience == ForAttendees && !isDay(p.AttendedBefore):
+		return invalid(field+".attended_before", "a phase for earlier attendees needs a day, such as 2027-01-31")
+	case p.Audience != ForAttendees && p.AttendedBefore != "":
+		return invalid(field+".attended_before", "only a phase for earlier attendees has it")
+	case p.Audience.NeedsAddress() && s.Queue.Identity != ByLink:
 		return invalid(field+".audience", "buyers must confirm their email address: set the queue's identity to link")
 	}
 	for j, a := range p.Allocations {
@@ -292,6 +308,11 @@ func (s *Spec) validatePhase(field string, i int) error {
 		}
 	}
 	return nil
+}
+
+func isDay(text string) bool {
+	_, err := time.Parse(time.DateOnly, text)
+	return err == nil
 }
 
 // SellsToEveryone reports whether a buyer without a code can get available seats of an allocation, at the time fromMs or later

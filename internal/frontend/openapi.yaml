@@ -908,7 +908,7 @@ components:
         opens_ms: {type: integer}
         closes_ms: {type: integer, description: absent if the phase has no end}
         open: {type: boolean}
-        audience: {type: string, description: 'Who may buy: codes are access codes, invited are email addresses.', enum: [everyone, codes, invited]}
+        audience: {type: string, description: 'Who may buy: codes are access codes, invited are email addresses, attendees have been to earlier events.', enum: [everyone, codes, invited, attendees]}
         waiting_room: {type: boolean}
         ballot: {$ref: '#/components/schemas/BallotRules', description: 'Set if the phase is a ballot: visitors then enter it, and cannot hold seats.'}
       type: object

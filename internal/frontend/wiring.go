@@ -154,7 +154,7 @@ func (s *Server) buildShared() {
 
 		Dependencies: cfg.Dependencies,
 	})
-	s.codes = codecheck.New(cfg.Client, s.signIn, limits.Frontends)
+	s.codes = codecheck.New(cfg.Client, s.signIn, cfg.Persons, limits.Frontends)
 }
 
 func (s *Server) buildWaitingRoom() {

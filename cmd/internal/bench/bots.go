@@ -34,6 +34,7 @@ type botsFlags struct {
 	seats, fans, entries int
 	speed                int
 	workBits             uint8
+	forAttendees         bool
 	timeLimit            time.Duration
 	dir                  string
 }
@@ -108,6 +109,7 @@ or got returned seats; or a fan was refused or not served; or the campus had les
 	flags.IntVar(&f.entries, "entries", 0, "try only the first tactic of each script, with this many entries")
 	flags.IntVar(&f.speed, "speed", 40, "how many times faster than real time the sale runs")
 	flags.Uint8Var(&f.workBits, "work-bits", 0, "give the event a puzzle of this difficulty; 0: none, as by default")
+	flags.BoolVar(&f.forAttendees, "for-attendees", false, "sell only to earlier attendees: the fans, and five accounts of the script")
 	flags.DurationVar(&f.timeLimit, "time-limit", time.Hour, "end a sale after this long")
 	flags.StringVar(&f.dir, "data-dir", "", dataDirUsage)
 	return c
@@ -191,7 +193,7 @@ func (s *botsSale) refused() (fans int) {
 func (s *botsSale) problem() string {
 	switch {
 	case s.Script.Tickets > s.LimitMax:
-		return fmt.Sprintf("the script bought %d tickets, and its cards and networks allow %d", s.Script.Tickets, s.LimitMax)
+		return fmt.Sprintf("the script bought %d tickets, and its cards, networks and accounts allow %d", s.Script.Tickets, s.LimitMax)
 	case s.Review != nil && !s.Review.IsScript:
 		return "the review did not show the script first"
 	case s.Review != nil && s.Review.ScriptTicketsAfter > 0:

@@ -99,6 +99,11 @@ func (r *botsRun) run(ctx context.Context) (err error) {
 		r.sale.Provider = shop.SandboxURL
 	}
 
+	if r.forAttendees {
+		if err := r.sellEarlierEvent(ctx); err != nil {
+			return err
+		}
+	}
 	entryTime := r.entryTime()
 	if err := r.createEvent(ctx, entryTime); err != nil {
 		return err
@@ -111,7 +116,7 @@ func (r *botsRun) run(ctx context.Context) (err error) {
 
 func (r *botsRun) entryTime() time.Duration {
 	each := botsTimePerJoin
-	if r.result.Sale == saleBallot || r.attacker.UsesWaitlist {
+	if r.result.Sale == saleBallot || r.forAttendees || r.attacker.UsesWaitlist {
 		each = botsTimePerEntrant
 	}
 	if r.workBits > 0 { // an entrant solves two puzzles, a crowded network's are harder, and a hash takes about 100 ns
@@ -150,11 +155,14 @@ func (r *botsRun) createEvent(ctx context.Context, entryTime time.Duration) erro
 	spec := file.Spec
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}
 	r.shortenTimes(&spec, entryTime)
+	if r.forAttendees {
+		reserveForAttendees(&spec, entryTime)
+	}
 	created, err := eventplan.Put(ctx, r.client, spec)
 	if err != nil {
 		return err
 	}
-	if spec.Queue.Enabled {
+	if r.result.Sale == saleQueue {
 		err = queue.Open(ctx, r.client, created.EventRef)
 	} else {
 		err = conn.Of(r.client).Send(ctx, created.EventRef, &command.SetSale{State: holdfast.SaleOpen})
@@ -200,6 +208,10 @@ func (r *botsRun) sell(ctx context.Context, entryTime time.Duration) error {
 		r.result.LimitMax = min(r.result.LimitMax, attacker.Cards*int(rules.SeatsPerBuyer))
 	}
 
+	if r.forAttendees {
+		r.result.LimitMax = min(r.result.LimitMax, botsKnownAccounts*int(rules.SeatsPerBuyer))
+	}
+
 	playing, stop := context.WithCancel(ctx)
 	var players sync.WaitGroup
 	defer players.Wait()
@@ -216,7 +228,7 @@ func (r *botsRun) sell(ctx context.Context, entryTime time.Duration) error {
 	if err := r.awaitEnd(ctx, opened.Add(r.timeLimit)); err != nil {
 		return err
 	}
-	if attacker.Cards > 0 && r.script.Results().Tickets > 0 {
+	if attacker.Cards > 0 && r.script.Results().Tickets > 0 && !r.forAttendees {
 		if err := r.review(ctx, opened.Add(r.timeLimit)); err != nil {
 			return err
 		}
@@ -237,6 +249,9 @@ func (r *botsRun) open(ctx context.Context, entryTime time.Duration) error {
 		}
 	}
 	timing.Sleep(ctx, entryTime)
+	if r.forAttendees { // the phase opens by itself
+		return nil
+	}
 	if err := conn.Of(r.client).Send(ctx, r.event.EventRef, &command.Draw{}); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/simulation/visitor"
@@ -68,7 +69,7 @@ func (a *agent) insist(ctx context.Context, send func() error) bool {
 
 // run returns when the agent is done, or ctx has ended.
 func (a *agent) run(ctx context.Context) {
-	if a.sale.Spec.Queue.Enabled {
+	if !a.sale.IsBallot() {
 		a.queue(ctx)
 	} else {
 		a.enterBallot(ctx)
@@ -76,6 +77,9 @@ func (a *agent) run(ctx context.Context) {
 }
 
 func (a *agent) queue(ctx context.Context) {
+	if a.sale.Spec.Queue.Identity == eventspec.ByLink && a.inbox == nil && !a.confirmAddress(ctx) {
+		return
+	}
 	if !a.insist(ctx, func() (err error) {
 		a.entry, err = a.sale.room.Join(ctx, a.Visitor)
 		return err

@@ -31,6 +31,11 @@ type Sale struct {
 	room    crowd.Room
 }
 
+// IsBallot reports whether the sale has a ballot instead of a waiting room.
+func (s *Sale) IsBallot() bool {
+	return !s.Spec.Queue.Enabled || len(s.Spec.Phases) > 0 && s.Spec.Phases[0].IsBallot()
+}
+
 // scale returns how long something takes that takes d in life.
 func (s *Sale) scale(d time.Duration) time.Duration { return d / time.Duration(s.Speed) }
 
@@ -49,7 +54,7 @@ func (s *Sale) newVisitor(network int) *visitor.Visitor {
 
 // Watch polls the waiting room's shared status for everyone, as a CDN would, until ctx ends.
 func (s *Sale) Watch(ctx context.Context) {
-	if s.Spec.Queue.Enabled {
+	if !s.IsBallot() {
 		s.room.Watch(ctx, s.newVisitor(scriptNetworks-1), s.Spec.Name)
 	}
 }

@@ -56,6 +56,9 @@ func NewFans(sale *Sale, first, count int, shareNetwork bool) *Fans {
 		results: FanResults{Fans: count, Refusals: map[string]int{}}}
 }
 
+// FanAddress returns the email address of the fan with a number.
+func FanAddress(n int) string { return fmt.Sprintf("fan%d@gmail.com", n) }
+
 // Run lets the fans arrive within a window. It returns when all have had seats, or ctx has ended.
 func (f *Fans) Run(ctx context.Context, window time.Duration) {
 	var running sync.WaitGroup
@@ -66,7 +69,7 @@ func (f *Fans) Run(ctx context.Context, window time.Duration) {
 			network = f.first
 		}
 		a := &agent{Visitor: f.sale.newVisitor(network), sale: f.sale, tickets: FanTickets,
-			buyer:   visitor.Buyer{Email: fmt.Sprintf("fan%d@gmail.com", n), Name: fmt.Sprint("Fan ", n)},
+			buyer:   visitor.Buyer{Email: FanAddress(n), Name: fmt.Sprint("Fan ", n)},
 			conduct: &fan{Fans: f, abandons: i%abandonEvery == 0}}
 		running.Go(func() {
 			if timing.Sleep(ctx, window*time.Duration(i)/time.Duration(f.count)) {

@@ -107,7 +107,7 @@ func (s *Script) Run(ctx context.Context) {
 				if !s.attacker.UsesWaitlist || a.confirmAddress(ctx) {
 					a.run(ctx)
 				}
-				if !s.sale.Spec.Queue.Enabled || s.renewals.Add(-1) < 0 || !timing.Sleep(ctx, s.sale.scale(retryPause)) {
+				if s.sale.IsBallot() || s.renewals.Add(-1) < 0 || !timing.Sleep(ctx, s.sale.scale(retryPause)) {
 					return
 				}
 			}
@@ -134,8 +134,11 @@ func (s *Script) newBuyer() visitor.Buyer {
 	if s.disguised {
 		domain = "gmail.com"
 	}
-	return visitor.Buyer{Email: fmt.Sprintf("guest%d@%s", s.identities, domain), Name: fmt.Sprint("Guest ", s.identities)}
+	return visitor.Buyer{Email: ScriptAddress(s.identities, domain), Name: fmt.Sprint("Guest ", s.identities)}
 }
+
+// ScriptAddress returns the email address of a script's identity, counted from 1.
+func ScriptAddress(n int, domain string) string { return fmt.Sprintf("guest%d@%s", n, domain) }
 
 // Regroup is the script's answer to a cancellation: it tries all its cards again, with mailboxes at a public provider.
 func (s *Script) Regroup() {

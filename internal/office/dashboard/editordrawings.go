@@ -87,6 +87,7 @@ var audienceTexts = map[eventspec.Audience]string{
 	eventspec.ForEveryone:  "Everyone",
 	eventspec.ForCodes:     "With an access code",
 	eventspec.ForAddresses: "Invited addresses",
+	eventspec.ForAttendees: "Earlier attendees",
 }
 
 func timeline(spec *eventspec.Spec) (all []milestone) {

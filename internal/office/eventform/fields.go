@@ -35,6 +35,7 @@ const (
 	percent
 	minutes // a time span; a plain number means minutes
 	hours   // an eventfile.Period; a plain number means hours
+	day
 	dateTime
 	saleTime // a dateTime, or a time relative to the start
 	tick
@@ -54,6 +55,7 @@ var controls = map[kind]string{
 	lines:       "lines",
 	sites:       "lines",
 	mail:        "email",
+	day:         "date",
 	dateTime:    "datetime-local",
 	saleTime:    "saletime",
 	number:      "numeric",
@@ -73,8 +75,9 @@ var controls = map[kind]string{
 }
 
 const (
-	ticked  = "yes"
-	invited = "invited" // the audience of a phase that has a list of email addresses
+	ticked    = "yes"
+	invited   = "invited" // the audience of a phase that has a list of email addresses
+	attendees = "attendees"
 	// anyName is the stand-in for names that must differ within a list.
 	anyName    = "\x00"
 	imageKey   = "image"

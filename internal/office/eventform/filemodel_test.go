@@ -304,6 +304,9 @@ func (m *fileModel) savePhases() {
 		} else if phase["ballot"] == nil {
 			m.isRefused = true
 		}
+		if phase["_audience"] != "attendees" {
+			delete(phase, "attended_before")
+		}
 		if phase["_audience"] != "invited" {
 			put(phase, []string{"audience"}, phase["_audience"])
 			continue
@@ -352,7 +355,7 @@ func (m *fileModel) saveQueue() {
 	}
 	queue["enabled"] = isUsed
 	for _, phase := range entries(m.file, "phases") {
-		if phase["_audience"] == "invited" && queue["identity"] == nil {
+		if (phase["_audience"] == "invited" || phase["_audience"] == "attendees") && queue["identity"] == nil {
 			queue["identity"] = "link"
 		}
 	}

@@ -30,7 +30,14 @@ func editPhases(f *Form, file object) {
 	for i, phase := range file.list("phases") {
 		at := fmt.Sprintf("phases[%d]", i)
 		prefix := f.written[at] + "."
-		if f.typed[prefix+"audience"] != invited {
+		audience := f.typed[prefix+"audience"]
+		if audience != attendees {
+			delete(phase, "attended_before")
+		}
+		if (audience == invited || audience == attendees) && file.get("queue.identity") == nil {
+			file.set([]string{"queue", "identity"}, "link")
+		}
+		if audience != invited {
 			continue
 		}
 		list := map[string]bool{}
@@ -56,9 +63,6 @@ func editPhases(f *Form, file object) {
 			continue
 		}
 		phase["audience"] = slices.Sorted(maps.Keys(list))
-		if file.get("queue.identity") == nil {
-			file.set([]string{"queue", "identity"}, "link")
-		}
 	}
 }
 

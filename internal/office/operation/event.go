@@ -104,6 +104,7 @@ var audienceNames = map[eventspec.Audience]string{
 	eventspec.ForEveryone:  "everyone",
 	eventspec.ForCodes:     "codes",
 	eventspec.ForAddresses: "email addresses",
+	eventspec.ForAttendees: "earlier attendees",
 }
 
 func phaseOutputs(spec *eventspec.Spec, now time.Time) []organizer.Phase {

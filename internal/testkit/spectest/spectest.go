@@ -455,6 +455,9 @@ func phases(t *rapid.T, s *eventspec.Spec) {
 			for i := range rapid.IntRange(1, 3).Draw(t, "count") {
 				p.Addresses = append(p.Addresses, holdfast.AccessCode{byte(i + 1)})
 			}
+		} else if s.Queue.Identity == eventspec.ByLink && rapid.Bool().Draw(t, "attendees") {
+			p.Audience = eventspec.ForAttendees
+			p.AttendedBefore = "2027-01-31"
 		}
 		for a := range holdfast.AllocationIndex(1 + len(s.Allocations)) {
 			if accessible := a != holdfast.Public &&

@@ -49,17 +49,19 @@ func StoredCode(r *server.Request) string {
 
 // AccessCode returns the hash by which a shard checks that the visitor may buy in a restricted sale phase. If code is
 // not empty, the hash is derived from it. Otherwise, in a phase for invited email addresses, it is derived from the
-// visitor's verified address. If the visitor has neither, the result is zero.
-func (c *Checker) AccessCode(r *server.Request, code string) holdfast.AccessCode {
-	if code != "" {
-		return eventspec.AccessCodeOf(code)
-	}
-	if Audience(r.Event) == eventspec.ForAddresses {
+// visitor's verified address. If the visitor has neither, the result is zero. In a phase for attendees, see attendeeCode.
+func (c *Checker) AccessCode(r *server.Request, code string) (holdfast.AccessCode, error) {
+	switch phase := r.Event.Phase(); {
+	case phase != nil && phase.Audience == eventspec.ForAttendees:
+		return c.attendeeCode(r, phase)
+	case code != "":
+		return eventspec.AccessCodeOf(code), nil
+	case phase != nil && phase.Audience == eventspec.ForAddresses:
 		if address, ok := c.signIn.VerifiedAddress(r); ok {
-			return address.AccessCode()
+			return address.AccessCode(), nil
 		}
 	}
-	return holdfast.AccessCode{}
+	return holdfast.AccessCode{}, nil
 }
 
 // WrongCode reports whether err means that the visitor entered an invalid access code.
@@ -79,8 +81,10 @@ func (c *Checker) CheckAudience(r *server.Request, code string) error {
 	// A cookie can be forged, so an access code from a cookie is checked and rate-limited like one that the visitor
 	// types.
 	code = cmp.Or(code, StoredCode(r))
-	proof := c.AccessCode(r, code)
+	proof, err := c.AccessCode(r, code)
 	switch {
+	case err != nil, proof == eventspec.AttendeeCode:
+		return err
 	case proof == holdfast.AccessCode{}:
 		return refused(holdfast.CodeRequired)
 	case phase.Audience == eventspec.ForAddresses:

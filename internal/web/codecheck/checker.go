@@ -4,6 +4,9 @@ package codecheck
 
 import (
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
@@ -12,6 +15,9 @@ import (
 type Checker struct {
 	client *client.Client
 	signIn *signin.Service
+	vault  *person.Vault // nil on a site without personal data
+
+	attendance cache.Cache[query.AttendeeRequest, bool]
 
 	// WrongCodes limits the wrong guesses of each client network.
 	WrongCodes *overload.NetworkBuckets
@@ -20,7 +26,9 @@ type Checker struct {
 }
 
 // New returns a Checker. frontends is how many frontends share the limit on guesses.
-func New(c *client.Client, signIn *signin.Service, frontends int) *Checker {
+func New(c *client.Client, signIn *signin.Service, vault *person.Vault, frontends int) *Checker {
 	wrongCodes := overload.NewNetworkShare(WrongCodesPerHour/3600.0, WrongCodesPerHour, frontends)
-	return &Checker{client: c, signIn: signIn, WrongCodes: wrongCodes, ValidCodes: overload.NewCredits(wrongCodes)}
+	checker := &Checker{client: c, signIn: signIn, vault: vault, WrongCodes: wrongCodes, ValidCodes: overload.NewCredits(wrongCodes)}
+	checker.attendance.Max = attendeesCached
+	return checker
 }

@@ -272,6 +272,9 @@ var texts = map[string]string{
 	"code_required": locale.Message(
 		"Only invited buyers can buy at the moment. " +
 			"Enter your access code, or come back when the general sale opens."),
+	"not_an_attendee": locale.Message("This presale is for guests of our earlier events, and we found no such ticket for your " +
+		"email address. If another address had the ticket, sign out under My tickets and use that one. " +
+		"Or come back when the general sale opens."),
 	"code_invalid":        locale.Message("This access code is not currently valid for this event."),
 	"code_used_up":        locale.Message("This access code has already been used."),
 	"waitlist_not_needed": locale.Message("Matching tickets are still on sale, so you were not added to the waitlist."),

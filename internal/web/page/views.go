@@ -140,6 +140,7 @@ type Phase struct {
 	// ForCodes is true if only buyers with an access code may buy in the phase. ForInvited is true if only buyers with
 	// an invited email address may.
 	ForCodes, ForInvited bool
+	AttendedBefore       string       // the day, if the phase is for those who have attended before it
 	Ballot               *BallotTimes // nil unless the phase is a ballot
 }
 

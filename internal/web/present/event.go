@@ -287,17 +287,26 @@ func Phases(p *server.PageRequest) (phases []page.Phase) {
 	for i := spec.PhaseAt(now); i < len(spec.Phases); i++ {
 		phase := &spec.Phases[i]
 		phases = append(phases, page.Phase{
-			Name:       phase.Name,
-			OpensMs:    phase.Opens.UnixMs,
-			ClosesMs:   spec.PhaseEndMs(i),
-			Open:       phase.Opens.UnixMs <= now,
-			Zone:       zone,
-			ForCodes:   phase.Audience == eventspec.ForCodes,
-			ForInvited: phase.Audience == eventspec.ForAddresses,
-			Ballot:     ballotTimes(spec, i, p.Now()),
+			Name:           phase.Name,
+			OpensMs:        phase.Opens.UnixMs,
+			ClosesMs:       spec.PhaseEndMs(i),
+			Open:           phase.Opens.UnixMs <= now,
+			Zone:           zone,
+			ForCodes:       phase.Audience == eventspec.ForCodes,
+			ForInvited:     phase.Audience == eventspec.ForAddresses,
+			AttendedBefore: attendedBefore(p, phase),
+			Ballot:         ballotTimes(spec, i, p.Now()),
 		})
 	}
 	return phases
+}
+
+func attendedBefore(p *server.PageRequest, phase *eventspec.Phase) string {
+	day, err := time.Parse(time.DateOnly, phase.AttendedBefore)
+	if err != nil {
+		return ""
+	}
+	return p.Language().Day(day)
 }
 
 // TotalSeats returns the number of seats in all states.

@@ -139,8 +139,8 @@ func (s *Service) join(r *server.Request, entry *Entry, hasToken bool, body *Joi
 // so that a retry at any frontend gets the same one. code is the visitor's access code.
 func (s *Service) addEntry(r *server.Request, entry *Entry, code string) (queue.Entry, error) {
 	joiner := queue.Joiner{Key: entry.Token.Key, Network: s.cfg.Traits.Network(r.Event.FirstDate(), r.Address)}
-	if codecheck.Audience(r.Event) == eventspec.ForCodes {
-		joiner.Code = s.cfg.Codes.AccessCode(r, code)
+	if codecheck.Audience(r.Event) == eventspec.ForCodes && code != "" {
+		joiner.Code = eventspec.AccessCodeOf(code)
 	}
 	return r.Event.Joins.Join(r.Context(), joiner, r.IdempotencyKey != "")
 }

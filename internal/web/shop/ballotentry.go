@@ -165,7 +165,9 @@ func (s *Service) enterBallot(r *server.Request, e *entrant, body *EnterBallotRe
 		return false, err
 	}
 	code := cmp.Or(body.Code, codecheck.StoredCode(r))
-	enter.Code = s.cfg.Codes.AccessCode(r, code)
+	if enter.Code, err = s.cfg.Codes.AccessCode(r, code); err != nil {
+		return false, err
+	}
 	receiptBefore := ""
 	if e.Entry != nil {
 		receiptBefore = e.Entry.Receipt

@@ -210,7 +210,7 @@ type PhaseResponse struct {
 	OpensMs  int64  `json:"opens_ms"`
 	ClosesMs int64  `json:"closes_ms,omitempty"` // absent if the phase has no end
 	Open     bool   `json:"open"`
-	// Who may buy: codes are access codes, invited are email addresses.
+	// Who may buy: codes are access codes, invited are email addresses, attendees have been to earlier events.
 	Audience    string `json:"audience" jsonschema_extras:"enumOf=Audience"`
 	WaitingRoom bool   `json:"waiting_room"`
 	// Set if the phase is a ballot: visitors then enter it, and cannot hold seats.
@@ -236,6 +236,7 @@ var AudienceNames = map[eventspec.Audience]string{
 	eventspec.ForEveryone:  "everyone",
 	eventspec.ForCodes:     "codes",
 	eventspec.ForAddresses: "invited",
+	eventspec.ForAttendees: "attendees",
 }
 
 func newPhaseResponses(spec *eventspec.Spec, now time.Time) (phases []PhaseResponse) {

@@ -174,7 +174,9 @@ func publicOffers(v *page.EventView, now time.Time) (offers []eventinfo.Offer) {
 	if len(v.Phases) > 0 {
 		opensMs = 0
 	}
-	if at := slices.IndexFunc(v.Phases, func(p page.Phase) bool { return !p.ForCodes && !p.ForInvited && p.Ballot == nil }); at >= 0 {
+	if at := slices.IndexFunc(v.Phases, func(p page.Phase) bool {
+		return !p.ForCodes && !p.ForInvited && p.AttendedBefore == "" && p.Ballot == nil
+	}); at >= 0 {
 		opensMs = v.Phases[at].OpensMs
 	}
 	for _, t := range v.Tiers {

@@ -140,7 +140,10 @@ func (s *Service) holdSeats(r *server.Request, ref client.HoldRef,
 	if err != nil {
 		return hold, err
 	}
-	accessCode := s.cfg.Codes.AccessCode(r, code)
+	accessCode, err := s.cfg.Codes.AccessCode(r, code)
+	if err != nil {
+		return hold, err
+	}
 	err = s.cfg.Codes.UseCode(r, code, codecheck.WrongCode, func() error {
 		hold, err = s.sendClaim(r, ref, claim, accessCode)
 		return err
