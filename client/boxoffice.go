@@ -22,7 +22,7 @@ type StaffHoldRequest struct {
 	// Hold is zero for a new hold. Otherwise the selected tickets replace those of this hold, and its add-ons stay unless
 	// they are selected.
 	Hold       holdfast.HoldID
-	Selections []Selection // 1 to 8, with at least one ticket
+	Selections []Selection // 1 to 8, with at least one ticket and at most holdfast.UnitsPerOrderMax units
 	// Allocation is where Best and General take their seats. Seats and SeatIndexes can name those of any allocation.
 	Allocation string
 	// PriceTypes names the price types of the tickets: first those of named seats, then those of the other selections.
@@ -55,7 +55,7 @@ func (c *Client) StaffHold(ctx context.Context, req StaffHoldRequest) (holdfast.
 }
 
 func (req *StaffHoldRequest) command(head command.Header, e *view.Event) (*command.StaffHold, error) {
-	s, err := resolveChange(e, req.Allocation, req.Selections, req.Replaces)
+	s, err := resolveChange(e, req.Allocation, req.Selections, req.Replaces, holdfast.UnitsPerOrderMax)
 	cmd := &command.StaffHold{Header: head, Hold: req.Hold, Allocation: s.allocation, Selections: countSeats(s.selections),
 		SpecVersion: s.specVersion, Types: make([]holdfast.PriceTypeIndex, len(req.PriceTypes)),
 		Change: command.OrderChange{Order: req.Order, Tickets: req.Replaces}, Code: req.Code, Price: req.Price}

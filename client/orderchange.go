@@ -29,7 +29,7 @@ type ChangeRequest struct {
 // Hold.Change. The hold is paid and sold like any other, with automatic capture; the old tickets are valid until that sale.
 func (c *Client) HoldChange(ctx context.Context, req ChangeRequest) (holdfast.Hold, error) {
 	result, err := c.conn().SubmitNamed(ctx, "hold", req.Event, func(e *view.Event) (command.Command, error) {
-		s, err := resolveChange(e, "", req.Selections, req.Replaces)
+		s, err := resolveChange(e, "", req.Selections, req.Replaces, holdfast.UnitsPerHoldMax)
 		return &command.HoldChange{Change: command.OrderChange{Order: req.Order, Tickets: req.Replaces},
 			Selections: countSeats(s.selections), SpecVersion: s.specVersion, Network: req.Network,
 			CancelPaymentLink: req.CancelPaymentLink}, err
@@ -67,9 +67,11 @@ func (c *Client) PreviewChange(ctx context.Context, req StaffHoldRequest, terms 
 }
 
 // resolveChange is resolve, except that an exchange needs no selection.
-func resolveChange(e *view.Event, allocation string, selections []Selection, replaces []holdfast.TicketNumber) (selected, error) {
+func resolveChange(
+	e *view.Event, allocation string, selections []Selection, replaces []holdfast.TicketNumber, unitsMax int,
+) (selected, error) {
 	if len(selections) == 0 && len(replaces) > 0 && allocation == "" {
 		return selected{specVersion: e.Version}, nil
 	}
-	return resolve(e, allocation, selections)
+	return resolve(e, allocation, selections, unitsMax)
 }

@@ -17,8 +17,9 @@ import (
 // which lists the valid ones. So is a name that fits several things. The client caches each event's names and notices
 // when the event is edited, so names cost no round trip.
 type Selection interface {
-	// indexes returns the selection as commands have it. e is nil for a request that has only SeatIndexes.
-	indexes(e *view.Event) (command.SeatSelection, error)
+	// indexes returns the selection as commands have it. e is nil for a request that has only SeatIndexes. It refuses more
+	// than unitsMax tickets.
+	indexes(e *view.Event, unitsMax int) (command.SeatSelection, error)
 }
 
 // Best selects the best available seats, side by side in one row.
@@ -29,10 +30,10 @@ type Best struct {
 	AllowSplit bool   // accept seats that are not side by side
 }
 
-func (b Best) indexes(e *view.Event) (s command.SeatSelection, err error) {
+func (b Best) indexes(e *view.Event, unitsMax int) (s command.SeatSelection, err error) {
 	s = command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
 		Adjacent: !b.AllowSplit}
-	s.Count, err = count(b.Count)
+	s.Count, err = count(b.Count, unitsMax)
 	if err == nil && b.Section != "" {
 		s.Section, err = e.Spec.FindSection(b.Section)
 	}
@@ -46,22 +47,22 @@ func (b Best) indexes(e *view.Event) (s command.SeatSelection, err error) {
 // seat 10". An event's Layout converts between names and indexes: see FindSeat and SeatName.
 type Seats []string
 
-func (names Seats) indexes(e *view.Event) (command.SeatSelection, error) {
-	if _, err := count(len(names)); err != nil {
+func (names Seats) indexes(e *view.Event, unitsMax int) (command.SeatSelection, error) {
+	if _, err := count(len(names), unitsMax); err != nil {
 		return command.SeatSelection{}, err
 	}
 	seats, err := e.Layout.PickSeats(names, nil)
 	if err != nil {
 		return command.SeatSelection{}, conn.Invalid("seats", "%v", err)
 	}
-	return SeatIndexes(seats).indexes(e)
+	return SeatIndexes(seats).indexes(e, unitsMax)
 }
 
 // SeatIndexes selects seats by index, as a seat map, a hold or a refusal's alternatives give them.
 type SeatIndexes []holdfast.SeatIndex
 
-func (seats SeatIndexes) indexes(*view.Event) (command.SeatSelection, error) {
-	_, err := count(len(seats))
+func (seats SeatIndexes) indexes(_ *view.Event, unitsMax int) (command.SeatSelection, error) {
+	_, err := count(len(seats), unitsMax)
 	return command.SeatSelection{Kind: command.SelectSeats, Seats: seats}, err
 }
 
@@ -71,9 +72,9 @@ type General struct {
 	Section string // may be empty if the event has only one general-admission section
 }
 
-func (g General) indexes(e *view.Event) (s command.SeatSelection, err error) {
+func (g General) indexes(e *view.Event, unitsMax int) (s command.SeatSelection, err error) {
 	s.Kind = command.SelectGeneral
-	if s.Count, err = count(g.Count); err == nil {
+	if s.Count, err = count(g.Count, unitsMax); err == nil {
 		s.Section, err = e.Spec.FindGeneral(g.Section)
 	}
 	return s, err
@@ -87,11 +88,11 @@ type Wheelchair struct {
 	Tier       string // empty means any price
 }
 
-func (w Wheelchair) indexes(e *view.Event) (command.SeatSelection, error) {
+func (w Wheelchair) indexes(e *view.Event, unitsMax int) (command.SeatSelection, error) {
 	if e.Spec.Accessible.Allocation == holdfast.Public {
 		return command.SeatSelection{}, conn.Invalid("wheelchair", "the event has no wheelchair spaces")
 	}
-	s, err := Best{Count: 1 + w.Companions, Section: w.Section, Tier: w.Tier, AllowSplit: true}.indexes(e)
+	s, err := Best{Count: 1 + w.Companions, Section: w.Section, Tier: w.Tier, AllowSplit: true}.indexes(e, unitsMax)
 	s.Kind = command.SelectWheelchair
 	return s, err
 }
@@ -103,14 +104,14 @@ type AddOn struct {
 	Count int
 }
 
-func (x AddOn) indexes(e *view.Event) (command.SeatSelection, error) {
+func (x AddOn) indexes(e *view.Event, _ int) (command.SeatSelection, error) {
 	section, err := e.Spec.FindAddOn(x.Name, x.Count)
 	return command.SeatSelection{Kind: command.SelectAddOn, Section: section, Count: uint8(x.Count)}, err
 }
 
-func count(n int) (uint8, error) {
-	if n < 1 || n > holdfast.UnitsPerHoldMax {
-		return 0, conn.Invalid("count", "%d tickets; a selection has 1 to %d", n, holdfast.UnitsPerHoldMax)
+func count(n, unitsMax int) (uint8, error) {
+	if n < 1 || n > unitsMax {
+		return 0, conn.Invalid("count", "%d tickets; a selection has 1 to %d", n, unitsMax)
 	}
 	return uint8(n), nil
 }
@@ -133,7 +134,7 @@ func usesNames(allocation string, selections []Selection) bool {
 }
 
 // resolve replaces names by indexes. e may be nil unless usesNames is true.
-func resolve(e *view.Event, allocation string, selections []Selection) (out selected, err error) {
+func resolve(e *view.Event, allocation string, selections []Selection, unitsMax int) (out selected, err error) {
 	if len(selections) == 0 || len(selections) > command.SelectionsMax {
 		return out, conn.Invalid("selections", "%d; a request has 1 to %d", len(selections), command.SelectionsMax)
 	}
@@ -150,7 +151,7 @@ func resolve(e *view.Event, allocation string, selections []Selection) (out sele
 		if s == nil {
 			return out, conn.Invalid("selections", "selection %d is nil", i)
 		}
-		if out.selections[i], err = s.indexes(e); err != nil {
+		if out.selections[i], err = s.indexes(e, unitsMax); err != nil {
 			return out, err
 		}
 		if s := &out.selections[i]; s.Kind == command.SelectWheelchair || s.Wish != nil && s.Wish.Wheelchairs > 0 {
@@ -171,11 +172,11 @@ func (c *Client) submitSelections(ctx context.Context, op string, event holdfast
 	}
 	if usesNames(allocation, selections) {
 		return c.conn().SubmitNamed(ctx, op, event, func(e *view.Event) (command.Command, error) {
-			s, err := resolve(e, allocation, selections)
+			s, err := resolve(e, allocation, selections, holdfast.UnitsPerHoldMax)
 			return build(s), err
 		})
 	}
-	s, err := resolve(nil, allocation, selections)
+	s, err := resolve(nil, allocation, selections, holdfast.UnitsPerHoldMax)
 	if err != nil {
 		return conn.EventResult{}, conn.WithOp(op, err)
 	}

@@ -24,7 +24,7 @@ type Wish struct {
 	Sections []string
 }
 
-func (w Wish) indexes(e *view.Event) (s command.SeatSelection, err error) {
+func (w Wish) indexes(e *view.Event, unitsMax int) (s command.SeatSelection, err error) {
 	switch {
 	case w.Wheelchairs < 0 || w.Wheelchairs > max(w.Count, 0):
 		return s, conn.Invalid("wheelchairs", "%d wheelchair spaces among %d tickets", w.Wheelchairs, w.Count)
@@ -46,7 +46,7 @@ func (w Wish) indexes(e *view.Event) (s command.SeatSelection, err error) {
 		}
 		s.Wish.Sections = append(s.Wish.Sections, section)
 	}
-	s.Count, err = count(w.Count)
+	s.Count, err = count(w.Count, unitsMax)
 	return s, err
 }
 
@@ -54,9 +54,9 @@ func (w Wish) indexes(e *view.Event) (s command.SeatSelection, err error) {
 // wish, it is refused if other buyers have taken those tickets meanwhile.
 type Choice holdfast.WishChoice
 
-func (c Choice) indexes(e *view.Event) (command.SeatSelection, error) {
+func (c Choice) indexes(e *view.Event, unitsMax int) (command.SeatSelection, error) {
 	s, err := Wish{Count: int(c.Count), Wheelchairs: int(c.Wheelchairs), AllowSplit: !c.Adjacent,
-		PriceMaxMinor: holdfast.WishChoice(c).PriceMaxMinor()}.indexes(e)
+		PriceMaxMinor: holdfast.WishChoice(c).PriceMaxMinor()}.indexes(e, unitsMax)
 	if err == nil {
 		s.Wish.Sections = []holdfast.SectionIndex{c.Section}
 	}

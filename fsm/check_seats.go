@@ -47,7 +47,7 @@ func (c *checker) checkHolds() {
 func (c *checker) checkHoldUnits(e *event, slot holdSlot, h *holdRecord) {
 	state, ok := unitStateFor(h.State)
 	isEmpty := h.UnitCount == 0 && h.State != holdfast.HoldSold && !c.state.isChangeInPlace(slot)
-	c.require(ok && !isEmpty && h.UnitCount <= holdfast.UnitsPerHoldMax,
+	c.require(ok && !isEmpty && h.UnitCount <= holdfast.UnitsPerOrderMax,
 		RuleHold, "%s is in state %d with %d units", h.ID, h.State, h.UnitCount)
 	amount := int64(0)
 	seen := []holdfast.SeatIndex(nil)

@@ -27,11 +27,11 @@ type ticketPlan struct {
 	requested       holdfast.AllocationIndex // the allocation that the command names
 	before          []holdfast.SeatIndex     // the hold's units before the command
 	ticketsBefore   uint32
-	skippedTiers    holdfast.TierSet     // tiers that a wish has found too expensive, or too limited
-	steps           int                  // that the plan's searches have taken: see seating.StepsMax
-	units           []holdfast.SeatIndex // the hold's units after the command
-	types           [holdfast.UnitsPerHoldMax]holdfast.PriceTypeIndex
-	prices          [holdfast.UnitsPerHoldMax]int64 // set by checkPlan, like the fields below
+	skippedTiers    holdfast.TierSet          // tiers that a wish has found too expensive, or too limited
+	steps           int                       // that the plan's searches have taken: see seating.StepsMax
+	units           []holdfast.SeatIndex      // the hold's units after the command
+	types           []holdfast.PriceTypeIndex // by the index in units; like prices, it has room for the largest order
+	prices          []int64                   // set by checkPlan, like the fields below
 	amount          int64
 	hasReleasedSeat bool // some unit is an accessible seat that is on general sale
 }
@@ -39,6 +39,10 @@ type ticketPlan struct {
 // beginPlan starts m.plan for a hold, which keeps its code, or for a new hold if hold is 0.
 func (m *Machine) beginPlan(e *event, r gateRequest, hold holdSlot, requested holdfast.AllocationIndex) *ticketPlan {
 	p := &m.plan
+	if p.types == nil {
+		p.types = make([]holdfast.PriceTypeIndex, holdfast.UnitsPerOrderMax)
+		p.prices = make([]int64, holdfast.UnitsPerOrderMax)
+	}
 	p.gateRequest = r
 	p.hold = hold
 	p.requested = requested
@@ -210,7 +214,7 @@ func (m *Machine) planAgain(e *event, r gateRequest, units []holdfast.SeatIndex,
 	}
 	p.setUnits(e, m.picker.Units)
 	p.chosen = p.units
-	copy(p.types[:], types) // in both lists the seats come first, in the same order
+	copy(p.types, types) // in both lists the seats come first, in the same order
 	return m.checkPlan(e)
 }
 
@@ -260,9 +264,9 @@ func (m *Machine) mayHaveType(
 // typeLimit returns how many tickets of a price type an order may have.
 func (e *event) typeLimit(t holdfast.PriceTypeIndex) int {
 	if t == 0 {
-		return holdfast.UnitsPerHoldMax
+		return holdfast.UnitsPerOrderMax
 	}
-	return cmp.Or(int(e.spec.Prices.Types[t].PerOrderMax), holdfast.UnitsPerHoldMax)
+	return cmp.Or(int(e.spec.Prices.Types[t].PerOrderMax), holdfast.UnitsPerOrderMax)
 }
 
 // checkPlan returns OK if m.plan passes the gate with its units and price types, and then prices them.

@@ -213,7 +213,7 @@ type holdRecord struct {
 	// TermsVersion is the event.termsVersion under which the hold got its units, or 0 if the rules for buyers did not
 	// decide all of them: see check_entitled.go.
 	TermsVersion uint16
-	UnitCount    uint8 // number of units, at most UnitsPerHoldMax; 0 if all are returned, or stay in place in a change
+	UnitCount    uint8 // number of units, at most UnitsPerOrderMax; 0 if all are returned, or stay in place in a change
 	State        holdfast.HoldState
 	Extended     bool // the buyer has used the one extension that a hold allows
 	UsesCode     bool // whether the hold uses an access code; derived from state.accessCodes

@@ -77,12 +77,12 @@ func (m *Machine) planStaffHold(e *event, c *command.StaffHold) holdfast.Outcome
 	if c.Allocation == holdfast.Public {
 		request.Allocation = m.allocationFor(e, c.Allocation, p.code)
 	}
-	if outcome := pickForStaff(e, &request, m.pickInShare); outcome != holdfast.OK {
+	if outcome := m.pickForStaff(e, &request, m.pickInShare); outcome != holdfast.OK {
 		return outcome
 	}
 	p.units = m.picker.Units
-	clear(p.types[:])
-	m.applyStaffTypes(e, c.Types, p.units[:e.units.TicketsAmong(p.units)], p.types[:])
+	clear(p.types)
+	m.applyStaffTypes(e, c.Types, p.units[:e.units.TicketsAmong(p.units)], p.types)
 	outcome := m.checkPlan(e)
 	if outcome == holdfast.OK && c.Price.IsSet && !p.chooseEveryPrice(e, c.Price.AmountMinor) {
 		return holdfast.PriceOutOfRange
@@ -118,13 +118,22 @@ func (m *Machine) applyStaffTypes(
 }
 
 // pickForStaff spreads a group over several rows if no row has room for it.
-func pickForStaff(e *event, request *seating.Request, pick pickFunc) holdfast.Outcome {
+func (m *Machine) pickForStaff(e *event, request *seating.Request, pick pickFunc) holdfast.Outcome {
+	request.UnitsMax = m.state.unitsPerOrderMax()
 	outcome := pick(e, request)
 	noRowHasRoom := outcome == holdfast.NotEnough || outcome == holdfast.SoldOut
-	if noRowHasRoom && e.units.SpreadOverRows(request) {
+	if noRowHasRoom && e.units.SpreadOverRows(request, m.state.clusterVersion >= 2) {
 		return pick(e, request)
 	}
 	return outcome
+}
+
+// unitsPerOrderMax returns how many tickets and add-ons a new order can have.
+func (s *state) unitsPerOrderMax() int {
+	if s.clusterVersion < 2 {
+		return holdfast.UnitsPerHoldMax
+	}
+	return holdfast.UnitsPerOrderMax
 }
 
 func (e *event) lacksPriceType(t holdfast.PriceTypeIndex) bool {

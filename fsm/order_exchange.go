@@ -31,7 +31,7 @@ type changeRequest struct {
 // seats stay sold until the change is complete, so its hold does not have them, and may be empty.
 type inPlaceTickets struct {
 	Tickets ticketSet
-	Types   [holdfast.UnitsPerHoldMax]holdfast.PriceTypeIndex // of the successors, by the index of the old ticket
+	Types   [holdfast.UnitsPerOrderMax]holdfast.PriceTypeIndex // of the successors, by the index of the old ticket
 }
 
 // A changePlan is a change that is computed, but not yet made.

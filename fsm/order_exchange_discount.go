@@ -57,10 +57,10 @@ func (p *changePlan) billLines(s *state, e *event) []eventspec.Line {
 		lines[i].PriceMinor = price.AmountMinor
 	}
 	tickets := int(e.units.TicketsAmong(p.units))
-	addOns := ^uint64(0) << tickets
+	isAddOn := func(line int) bool { return line >= tickets }
 	isByPrice := p.waiver != waivedByStaff && (p.promo != holdfast.PromoCode{} || p.discount.Bps != 0)
 	if isByPrice || s.clusterVersion < 2 {
-		p.quote.Split(lines, addOns, e.spec.Currency)
+		p.quote.Split(lines, isAddOn, e.spec.Currency)
 		return lines
 	}
 	kept := make([]int64, len(lines))
@@ -71,7 +71,7 @@ func (p *changePlan) billLines(s *state, e *event) []eventspec.Line {
 		kept[i] = max(old.DiscountMinor+min(rise, 0), 0)
 		upgrades[i] = max(rise, 0)
 	}
-	p.quote.SplitWithClaims(lines, addOns, e.spec.Currency, kept, upgrades)
+	p.quote.SplitWithClaims(lines, isAddOn, e.spec.Currency, kept, upgrades)
 	return lines
 }
 

@@ -91,7 +91,7 @@ func (m *Machine) planChoice(e *event, c *changeChoice, pick pickFunc) (changeRe
 		return r, holdfast.ChangeNotAllowed
 	case len(units) == 0 && r.inPlace.Tickets.isEmpty(): // to end add-ons for nothing new is a refund
 		return r, holdfast.SelectionInvalid
-	case len(units)+len(r.inPlace.Tickets.numbers()) > holdfast.UnitsPerHoldMax:
+	case len(units)+r.inPlace.Tickets.count() > m.state.unitsPerOrderMax():
 		return r, holdfast.HoldTooLarge
 	}
 	p.setUnits(e, units)

@@ -45,7 +45,7 @@ func (x *exchangeSearch) findUnits() ([]holdfast.SeatIndex, holdfast.Outcome) {
 		request.Selections = slices.Concat(request.Selections, addOns)
 		request.Replaced = m.replacedSeats(x.to, r)
 		if r.byStaff {
-			outcome = pickForStaff(x.to, &request, x.pick)
+			outcome = m.pickForStaff(x.to, &request, x.pick)
 		} else {
 			request.NoOrphans = x.to.rules.NoOrphans
 			request.Withheld = x.to.withheldFrom(&x.choice.OrderChange)

@@ -39,7 +39,7 @@ func (x *entryRecord) hasSums() bool {
 // entriesMax limits an order's entry records. Beyond holdfast.LedgerEntriesMax, an order can still get one refund for
 // each ticket and for its fees, a sale and a failed capture for each payment attempt, a chargeback and its reversal
 // for each dispute, and a refund of what it has kept in each exchange.
-const entriesMax = holdfast.LedgerEntriesMax + holdfast.UnitsPerHoldMax + 1 + 2*holdfast.AttemptsMax + 2*holdfast.DisputesMax +
+const entriesMax = holdfast.LedgerEntriesMax + holdfast.UnitsPerOrderMax + 1 + 2*holdfast.AttemptsMax + 2*holdfast.DisputesMax +
 	holdfast.LinksPerOrderMax
 
 // taxedSum is a sum of money and the tax that it contains. FeesMinor and FeeTaxMinor are the parts of the two that are fees.

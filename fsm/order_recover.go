@@ -78,7 +78,7 @@ func (e *event) parseSaleRecord(b []byte) (p lostSale, ok bool) {
 		kind := holdfast.PriceTypeIndex(below(uint64(e.spec.PriceTypes())))
 		price := int64(below(eventspec.PriceMinorMax + 1))
 		addOn := ok && e.units.IsAddOn(unit)
-		if !ok || slices.Contains(p.units, unit) || len(p.units) == holdfast.UnitsPerHoldMax ||
+		if !ok || slices.Contains(p.units, unit) || len(p.units) == holdfast.UnitsPerOrderMax ||
 			addOn && (kind != 0 || len(p.units) == 0) || !addOn && afterAddOn {
 			return p, false
 		}
@@ -114,7 +114,7 @@ func (m *Machine) recoverSale(e *event, c *command.ReportUnmatchedPayment) bool 
 		bought.quote = link.Quote
 		bought.promo = nil
 	}
-	if !ok || bought.quote.TotalMinor != c.Amount.AmountMinor {
+	if !ok || bought.quote.TotalMinor != c.Amount.AmountMinor || len(bought.units) > m.state.unitsPerOrderMax() {
 		return false
 	}
 	// An unsold hold on one of the seats must have ended in the lost time, or this buyer could not have paid for it.

@@ -263,7 +263,7 @@ func (e *event) hasValidExpected() bool {
 			return x == nil
 		}
 		t := x.Transfer
-		return len(t.Units) == 0 || len(t.Units) > holdfast.UnitsPerHoldMax || len(t.Types) != len(t.Units) ||
+		return len(t.Units) == 0 || len(t.Units) > holdfast.UnitsPerOrderMax || len(t.Types) != len(t.Units) ||
 			len(t.Prices) > len(t.Units) ||
 			slices.ContainsFunc(t.Units, isUnknown)
 	})

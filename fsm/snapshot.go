@@ -231,7 +231,7 @@ func (s *state) validHold(slot holdSlot, h *holdRecord) bool {
 		unit = e.units.Next(unit)
 	}
 	sold := h.State == holdfast.HoldSold
-	return (h.UnitCount > 0 || sold || s.isChangeInPlace(slot)) && h.UnitCount <= holdfast.UnitsPerHoldMax && unit == NoSeat &&
+	return (h.UnitCount > 0 || sold || s.isChangeInPlace(slot)) && h.UnitCount <= holdfast.UnitsPerOrderMax && unit == NoSeat &&
 		(h.Newer == 0 || s.holds.Has(h.Newer)) && (h.Older == 0 || s.holds.Has(h.Older)) &&
 		sold == s.orders.Has(h.Order) && (sold || h.Order == 0) && s.validDeadline(h)
 }

@@ -62,7 +62,7 @@ func (s *state) ticketsField(c *wire.Codec, n wire.Number, o *orderRecord) {
 		c.Element(n, func() { t.fields(c) })
 		s.appendTicket(&list, t)
 	}
-	if count == 0 || count > holdfast.UnitsPerHoldMax {
+	if count == 0 || count > holdfast.UnitsPerOrderMax {
 		c.Fail("an order has %d tickets", count)
 	}
 	o.Tickets = list.first

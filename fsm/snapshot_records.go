@@ -178,7 +178,7 @@ func (s *state) validatePayments() error {
 	for slot, p := range s.payments.All() {
 		if int(p.Event) >= len(s.events) || p.Order != 0 && !s.orders.Has(p.Order) ||
 			p.Effect != 0 && !s.effects.Has(p.Effect) ||
-			p.SeatCount > holdfast.UnitsPerHoldMax ||
+			p.SeatCount > holdfast.UnitsPerOrderMax ||
 			p.Capture < holdfast.CaptureManual ||
 			p.Capture > holdfast.CaptureAutomatic {
 			return fmt.Errorf("invalid payment in slot %d: %+v", slot, *p)

@@ -107,16 +107,16 @@ func (d *orderDetails) endedTickets() ticketSet {
 // reuses buffer.
 func (e *event) billLines(h *holdRecord, q *eventspec.Quote, buffer []eventspec.Line) []eventspec.Line {
 	lines := buffer[:0]
-	addOns := uint64(0)
+	var addOns ticketSet
 	unit := h.FirstUnit
 	for index := range h.UnitCount {
 		lines = append(lines, eventspec.Line{PriceMinor: e.units.Price(unit)})
 		if e.units.IsAddOn(unit) {
-			addOns |= 1 << index
+			addOns.add(ticketAt(index))
 		}
 		unit = e.units.Next(unit)
 	}
-	q.Split(lines, addOns, e.spec.Currency)
+	q.Split(lines, addOns.has, e.spec.Currency)
 	return lines
 }
 

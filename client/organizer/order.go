@@ -63,11 +63,6 @@ type Order struct {
 	Payments []OrderPayment `json:"payments"` // oldest first, like Refunds
 	Refunds  []OrderRefund  `json:"refunds"`
 
-	// Only in the answer to a sale of more tickets than an order can have: the codes of the other orders, and what
-	// all cost together.
-	SoldWith       []string `json:"sold_with,omitempty"`
-	SaleTotalMinor int64    `json:"sale_total_minor,omitempty"`
-
 	Tickets []OrderTicket `json:"tickets"`
 	Ledger  []LedgerEntry `json:"ledger"`
 

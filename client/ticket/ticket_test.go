@@ -50,6 +50,23 @@ func TestStoredCodeIsUnchanged(t *testing.T) {
 	}
 }
 
+func TestTheCodeOfAHighNumberIsNotThatOfALowOne(t *testing.T) {
+	s := signer(t, 1)
+	d := newVerifier(t, s)
+	high := example
+	high.Number += 128
+	lowCode := s.Code(ticketcode.Ticket(example))
+	highCode := s.Code(ticketcode.Ticket(high))
+	if got, err := d.Verify(highCode); err != nil || got != high || len(highCode) != len(lowCode) {
+		t.Errorf("%s was read as %v, %v", highCode, got, err)
+	}
+	for _, mixed := range []string{highCode[:2] + lowCode[2:], lowCode[:2] + highCode[2:]} {
+		if got, err := d.Verify(mixed); !errors.Is(err, ticket.ErrForged) {
+			t.Errorf("with the other prefix, a code was read as %v, %v", got, err)
+		}
+	}
+}
+
 func TestSignVerifyRoundTrip(t *testing.T) {
 	s := signer(t, 1)
 	d := newVerifier(t, s)
@@ -58,7 +75,7 @@ func TestSignVerifyRoundTrip(t *testing.T) {
 			Event:   holdfast.EventID(rapid.Uint32Max(1<<24-1).Draw(t, "event")),
 			Order:   holdfast.OrderCode(rapid.Uint32().Draw(t, "order")),
 			Check:   rapid.Uint16Min(1).Draw(t, "check"),
-			Number:  holdfast.TicketNumber(rapid.ByteMax(holdfast.UnitsPerHoldMax).Draw(t, "number")),
+			Number:  holdfast.TicketNumber(rapid.ByteMax(holdfast.UnitsPerOrderMax).Draw(t, "number")),
 			Version: rapid.Uint32().Draw(t, "version"),
 		}}
 		code := s.Code(ticketcode.Ticket(want))

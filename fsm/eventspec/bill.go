@@ -133,16 +133,16 @@ type Line struct {
 }
 
 // Split divides the totals among the order's tickets. The caller sets each line's PriceMinor, and Split sets the other
-// fields. Bit i of addOns is set if lines[i] is an add-on, such as parking. Together with OrderFee, the lines then add
+// fields. isAddOn(i) reports whether lines[i] is an add-on, such as parking. Together with OrderFee, the lines then add
 // up to q exactly, provided that their prices are those from which q was computed.
-func (q *Quote) Split(lines []Line, addOns uint64, currency holdfast.Currency) {
-	q.splitRest(lines, 0, addOns, currency)
+func (q *Quote) Split(lines []Line, isAddOn func(line int) bool, currency holdfast.Currency) {
+	q.splitRest(lines, 0, isAddOn, currency)
 }
 
 // SplitWithClaims is Split, but the tickets' discount first meets claims, one list after the other. A list has an amount for
 // each line, which is 0 for an add-on, and is met in proportion if the discount runs out. A line's claims must not add up to
 // more than its price.
-func (q *Quote) SplitWithClaims(lines []Line, addOns uint64, currency holdfast.Currency, claims ...[]int64) {
+func (q *Quote) SplitWithClaims(lines []Line, isAddOn func(line int) bool, currency holdfast.Currency, claims ...[]int64) {
 	discount := q.DiscountMinor - q.AddOnsDiscountMinor
 	step := stepOf(currency, append(slices.Concat(claims...), discount)...)
 	var claimed int64
@@ -157,18 +157,18 @@ func (q *Quote) SplitWithClaims(lines []Line, addOns uint64, currency holdfast.C
 		}
 		claimed += s.amount * step
 	}
-	q.splitRest(lines, claimed, addOns, currency)
+	q.splitRest(lines, claimed, isAddOn, currency)
 }
 
 // splitRest is Split for lines whose discounts already add up to claimedMinor.
-func (q *Quote) splitRest(lines []Line, claimedMinor int64, addOns uint64, currency holdfast.Currency) {
+func (q *Quote) splitRest(lines []Line, claimedMinor int64, isAddOn func(line int) bool, currency holdfast.Currency) {
 	if q.DiscountMinor|q.FeeMinor|q.TaxMinor|q.TaxIncludedMinor == 0 {
 		return
 	}
 	// A ticket's total must be an amount that can be refunded, so the discount is divided in the currency's steps.
 	step := stepOf(currency, q.DiscountMinor, q.AddOnsDiscountMinor, claimedMinor)
 	seatFees := spreader{amount: q.SeatFeesMinor}
-	paysSeatFee := func(i int) bool { return lines[i].PriceMinor > 0 && addOns>>i&1 == 0 }
+	paysSeatFee := func(i int) bool { return lines[i].PriceMinor > 0 && !isAddOn(i) }
 	for i := range lines {
 		if paysSeatFee(i) {
 			seatFees.whole++
@@ -189,7 +189,7 @@ func (q *Quote) splitRest(lines []Line, claimedMinor int64, addOns uint64, curre
 	taxes := q.fixedTaxes()
 	for i := range lines {
 		l := &lines[i]
-		class := TaxClassOf(addOns>>i&1 != 0)
+		class := TaxClassOf(isAddOn(i))
 		l.DiscountMinor += discounts[class].next(l.PriceMinor-l.DiscountMinor) * step
 		l.FeeMinor = percentFee.next(l.PriceMinor - l.DiscountMinor)
 		if paysSeatFee(i) {

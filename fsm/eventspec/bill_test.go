@@ -22,7 +22,7 @@ func bill(rules eventspec.PaymentRules, promo *eventspec.Promo, currency holdfas
 		basket.Add(price, addOns>>i&1 != 0)
 	}
 	q := rules.Quote(basket, promo)
-	q.Split(lines, addOns, currency)
+	q.Split(lines, func(line int) bool { return addOns>>line&1 != 0 }, currency)
 	return q, lines
 }
 

@@ -66,19 +66,16 @@ func (c *PaymentRules) explain(tickets []holdfast.Ticket, orderFee holdfast.Amou
 	lines := make([]Line, len(tickets))
 	claims := make([]int64, len(tickets)) // an exchange need not divide its discount by price
 	var discount Promo
-	var addOns uint64
 	for i, t := range tickets {
 		basket.Add(t.Amounts.PriceMinor, t.AddOn)
 		lines[i].PriceMinor = t.Amounts.PriceMinor
 		discount.AmountMinor -= t.Amounts.DiscountMinor
-		if t.AddOn {
-			addOns |= 1 << i
-		} else {
+		if !t.AddOn {
 			claims[i] = -t.Amounts.DiscountMinor
 		}
 	}
 	quote := c.Quote(basket, &discount)
-	quote.SplitWithClaims(lines, addOns, currency, claims)
+	quote.SplitWithClaims(lines, func(line int) bool { return tickets[line].AddOn }, currency, claims)
 	return quote.AmountsOf(quote.OrderFee()) == orderFee &&
 		slices.EqualFunc(lines, tickets, func(l Line, t holdfast.Ticket) bool { return quote.AmountsOf(l) == t.Amounts })
 }

@@ -226,7 +226,7 @@ const (
 )
 
 // Compile-time check: the total price of a hold cannot overflow an int64.
-const _ = uint64(math.MaxInt64)/holdfast.UnitsPerHoldMax/PriceMinorMax - 1
+const _ = uint64(math.MaxInt64)/holdfast.UnitsPerOrderMax/PriceMinorMax - 1
 
 // Compile-time check: every tier has a bit in a holdfast.TierSet.
 const _ = uint(64 - TiersMax)

@@ -65,7 +65,7 @@ func ParseTicketName(s string) (TicketRef, error) {
 	dash := strings.LastIndexByte(s, '-')
 	order, err := ParseOrderCode(s[:max(dash, 0)])
 	number, numberErr := strconv.ParseUint(strings.TrimSpace(s[dash+1:]), 10, 8)
-	if err != nil || numberErr != nil || number < 1 || number > UnitsPerHoldMax {
+	if err != nil || numberErr != nil || number < 1 || number > UnitsPerOrderMax {
 		return TicketRef{}, fmt.Errorf("%.40q is not the name of a ticket, such as K7M3QXA-2", s)
 	}
 	return TicketRef{Order: order, Number: TicketNumber(number)}, nil

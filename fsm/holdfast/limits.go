@@ -45,8 +45,12 @@ const (
 	// MembersMax is the maximum number of members of a cluster. Every member has a replica of every shard.
 	MembersMax = 9
 
-	// UnitsPerHoldMax is the maximum number of tickets in one hold. Events can set a lower limit.
+	// UnitsPerHoldMax is the maximum number of tickets in a hold that a buyer makes. Events can set a lower limit.
 	UnitsPerHoldMax = 64
+
+	// UnitsPerOrderMax is the maximum number of tickets and add-ons in an order, and in a hold or a change that staff make.
+	// Until the upgrade from v0.1.0 is finalized, more than UnitsPerHoldMax are refused with UpgradePending.
+	UnitsPerOrderMax = 250
 
 	// UnitsPerBlockMax is the maximum number of tickets that one Block or Unblock command can take off sale or put back
 	// on sale. A larger command would stall its shard.
@@ -86,6 +90,9 @@ const (
 
 // Compile-time check: the largest Block command fits CommandBytesMax.
 const _ = uint(CommandBytesMax - (UnitsPerBlockMax*5 + 64))
+
+// Compile-time check: every ticket of an order has a number.
+const _ = TicketNumber(UnitsPerOrderMax)
 
 // TracesPerBatchMax limits how many OpenTelemetry traces one batch of commands can take part in. The leader records no
 // spans for traces beyond the limit.

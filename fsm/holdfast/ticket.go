@@ -61,7 +61,7 @@ func (t Ticket) Used() bool { return !t.ScannedAt.IsZero() }
 // Valid reports whether the ticket can be used.
 func (t Ticket) Valid() bool { return t.Status == TicketValid }
 
-// TicketNumber is a ticket's position in its order, from 1 to UnitsPerHoldMax. It never changes.
+// TicketNumber is a ticket's position in its order, from 1 to UnitsPerOrderMax. It never changes.
 type TicketNumber uint8
 
 // TicketID identifies a ticket.
@@ -78,9 +78,9 @@ func ParseTicketID(s string) (TicketID, error) {
 	orderText, numberText, _ := strings.Cut(s, "-")
 	order, err := ParseOrderID(orderText)
 	number, numberErr := strconv.ParseUint(numberText, 10, 8)
-	if err != nil || numberErr != nil || number < 1 || number > UnitsPerHoldMax {
+	if err != nil || numberErr != nil || number < 1 || number > UnitsPerOrderMax {
 		return TicketID{}, fmt.Errorf("%q is not a ticket id: an order id, a hyphen, and a number from 1 to %d",
-			s, UnitsPerHoldMax)
+			s, UnitsPerOrderMax)
 	}
 	return TicketID{order, TicketNumber(number)}, nil
 }

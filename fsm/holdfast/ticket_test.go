@@ -28,7 +28,7 @@ func TestTicketIDsCanBeTypedBack(t *testing.T) {
 	if got, err := holdfast.ParseTicketID(id.String()); got != id || err != nil {
 		t.Errorf("%s is parsed as %s: %v", id, got, err)
 	}
-	for _, suffix := range []string{"", "-", "-0", "-65", "-1-1", "x-1"} {
+	for _, suffix := range []string{"", "-", "-0", "-251", "-1-1", "x-1"} {
 		if got, err := holdfast.ParseTicketID(id.Order.String() + suffix); err == nil {
 			t.Errorf("an order id and %q is the ticket %s", suffix, got)
 		}

@@ -64,7 +64,7 @@ func TestBillKnowsItsFeesExactly(t *testing.T) {
 			basket.Add(price, false)
 		}
 		quote := spec.PaymentRules.Quote(basket, &eventspec.Promo{Bps: uint16(random.IntN(2) * random.IntN(9000))})
-		quote.Split(lines, 0, spec.Currency)
+		quote.Split(lines, func(int) bool { return false }, spec.Currency)
 		fee := quote.AmountsOf(quote.OrderFee())
 		charged := quote.DiscountMinor
 		var tickets []holdfast.Ticket

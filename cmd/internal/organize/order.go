@@ -96,10 +96,6 @@ func drawOrder(w io.Writer, o organizer.Order) {
 	if b := o.Billing; b != nil {
 		console.Row(w, "invoice to", strings.TrimSuffix(b.Name+", "+b.Address+", "+b.TaxID, ", "))
 	}
-	if o.SoldWith != nil {
-		console.Row(w, "sold with", strings.Join(o.SoldWith, ", "))
-		money("total of the sale", o.SaleTotalMinor)
-	}
 	for _, a := range o.Answers {
 		console.Row(w, "answer "+a.Question, strings.TrimSuffix(a.Answer+", "+a.Seat, ", "))
 	}

@@ -2,7 +2,6 @@ package organize
 
 import (
 	"io"
-	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
@@ -65,20 +64,6 @@ func addTicketFlags(c *command) *pdfFlags {
 func (f *pdfFlags) saveTickets(c *command, order organizer.OrderRef) error {
 	request := organizer.PrintRequest{OrderRef: order, Language: f.language}
 	return savePDF(c, f.path, organizer.PrintTickets, organizer.TicketsPrintRequest{PrintRequest: request, Paper: f.paper})
-}
-
-// saveSale writes the tickets of a sale. Each further order gets a file of its own, such as tickets-K7M3QXA.pdf.
-func (f pdfFlags) saveSale(c *command, event string, first organizer.Order) error {
-	err := f.saveTickets(c, organizer.OrderRef{Event: event, Order: first.Order})
-	name := strings.TrimSuffix(f.path, ".pdf")
-	for _, code := range first.SoldWith {
-		if err == nil && name != "" {
-			f.path = name + "-" + code + ".pdf"
-			c.app.Progress("The tickets of %s go into %s", code, f.path)
-			err = f.saveTickets(c, organizer.OrderRef{Event: event, Order: code})
-		}
-	}
-	return err
 }
 
 // savePDF downloads a file to path, unless that is empty.

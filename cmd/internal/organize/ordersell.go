@@ -90,7 +90,7 @@ func saleCommand(a *cli.App) (*command, *organizer.SellRequest) {
 		if err := c.print(order); err != nil {
 			return err
 		}
-		if err := pdf.saveSale(c, in.Event, order); err != nil {
+		if err := pdf.saveTickets(c, organizer.OrderRef{Event: in.Event, Order: order.Order}); err != nil {
 			// %v, because the exit code must not suggest that the sale may be repeated.
 			return fmt.Errorf(`the tickets are sold, but the PDF was not written; use "order tickets --pdf": %v`, err)
 		}

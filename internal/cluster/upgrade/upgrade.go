@@ -56,7 +56,7 @@ func Withhold(version uint8, commands []byte) (allowed []byte, withheld []int, e
 		if err != nil {
 			return nil, nil, err
 		}
-		if olderSchemas[version].supports(cmd) && !handlesExport(cmd) {
+		if olderSchemas[version].supports(cmd) && !handlesExport(cmd) && (version >= 2 || !needsLargeOrders(cmd)) {
 			allowed = append(allowed, commands[:len(commands)-len(rest)]...)
 		} else {
 			allowed = append(allowed, placeholder...)

@@ -498,8 +498,12 @@ func (v *messageView) addEventChanges(data *messageData, main holdfast.Notificat
 	}
 }
 
-// addReservations describes the reader's tickets to email programs.
+// addReservations describes the reader's tickets to email programs. It leaves out those of a large group: they precede
+// the text, and email programs cut a long message.
 func (v *messageView) addReservations() {
+	if len(v.tickets) > holdfast.UnitsPerHoldMax {
+		return
+	}
 	for _, t := range v.tickets {
 		if t.AddOn || !t.Valid() && t.Status != holdfast.TicketEventCancelled {
 			continue

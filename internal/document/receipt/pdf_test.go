@@ -46,7 +46,7 @@ func TestPDFHasThePagesOfTheDocumentsAskedFor(t *testing.T) {
 		line(holdfast.PartOrderFee, "", 0, 1900, -200, -32), line(holdfast.PartKeptFees, "", 0, 1900, 200, 32)}
 	long.Number = "E7-000032"
 	long.Lines = nil
-	for i := range holdfast.UnitsPerHoldMax {
+	for i := range holdfast.UnitsPerOrderMax {
 		long.Lines = append(long.Lines,
 			line(holdfast.PartTicket, fmt.Sprint("Tier ", i), 1, 550, 1_000_000_00, 5_213_270))
 	}

@@ -365,8 +365,8 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 			seats = append(seats, seat)
 			change.PriceTypes = append(change.PriceTypes, req.chosenPriceType(req.PostFormValue("type."+name)))
 		}
-		if len(seats) > holdfast.UnitsPerHoldMax {
-			return change, apierror.Invalid("seat", "an order has at most %d tickets", holdfast.UnitsPerHoldMax)
+		if len(seats) > holdfast.UnitsPerOrderMax {
+			return change, apierror.Invalid("seat", "an order has at most %d tickets", holdfast.UnitsPerOrderMax)
 		}
 	}
 	if req.PostFormValue("do") == "add" {
@@ -375,9 +375,9 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 		count, _ := strconv.Atoi(req.PostFormValue("count"))
 		if at < 0 {
 			return change, apierror.Invalid("option", "the event has changed: reload the page")
-		} else if count < 1 || count > holdfast.UnitsPerHoldMax {
-			return change, apierror.Invalid("count", "an order has 1 to %d tickets; sell a larger group in parts, "+
-				"which are seated in consecutive rows", holdfast.UnitsPerHoldMax)
+		} else if count < 1 || count > holdfast.UnitsPerOrderMax {
+			return change, apierror.Invalid("count", "an order has 1 to %d tickets; sell a larger group in parts",
+				holdfast.UnitsPerOrderMax)
 		}
 		change.Selection = options[at].choose(count)
 		change.Allocation = req.PostFormValue("from")

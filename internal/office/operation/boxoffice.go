@@ -49,46 +49,26 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 	if err != nil {
 		return out, err
 	}
-	parts, err := splitGroup(in)
+	h, err := c.holdToSell(in)
 	if err != nil {
 		return out, err
 	}
-	holds, err := c.holdAll(parts)
-	if err == nil && len(holds) > 1 && in.TotalMinor != nil {
-		err = c.checkGroupTotal(in, holds)
-	}
-	for i := 0; i < len(holds) && err == nil; i++ {
-		if err = c.sellHold(&parts[i], by, &holds[i]); err != nil && i > 0 {
-			err = &holdfast.Error{Kind: holdfast.Unknown, Op: "sell", Err: err,
-				Message: fmt.Sprintf("only part of the group was sold, beginning with %s", holds[0].ID.Order())}
-		}
-	}
-	for _, h := range holds {
-		if err != nil && in.Hold == "" && h.State == holdfast.HoldHeld && !retryNeedsHold(err) {
+	if err := c.sellHold(in, by, &h); err != nil {
+		if in.Hold == "" && h.State == holdfast.HoldHeld && !retryNeedsHold(err) {
 			// If this fails too, the hold expires.
 			_ = c.Client.Release(c, client.HoldRef{Event: c.Event.EventRef, Hold: h.ID, Buyer: h.Buyer})
 		}
-	}
-	if err != nil {
 		return out, err
 	}
 	if !repeated {
 		c.rememberKey(request)
 	}
-	for i, h := range holds {
-		o, err := c.finder().Order(c, h.ID.Order())
-		switch {
-		case err != nil:
-			return out, &holdfast.Error{Kind: holdfast.Unknown, Op: "sell", Err: err,
-				Message: fmt.Sprintf("%s is sold, but could not be read", h.ID.Order())}
-		case i == 0:
-			out = c.ShowOrder(o)
-		default:
-			out.SoldWith = append(out.SoldWith, o.Code.String())
-			out.SaleTotalMinor = cmp.Or(out.SaleTotalMinor, out.Amount.AmountMinor) + o.Amount.AmountMinor
-		}
+	o, err := c.finder().Order(c, h.ID.Order())
+	if err != nil {
+		return out, &holdfast.Error{Kind: holdfast.Unknown, Op: "sell", Err: err,
+			Message: fmt.Sprintf("%s is sold, but could not be read", h.ID.Order())}
 	}
-	return out, nil
+	return c.ShowOrder(o), nil
 }
 
 // retryNeedsHold reports whether a request that has failed may be repeated, and then gets the same hold by its key.
@@ -96,78 +76,11 @@ func retryNeedsHold(err error) bool {
 	return errors.Is(err, holdfast.Unknown) || errors.Is(err, holdfast.Unavailable) || errors.Is(err, holdfast.Overloaded)
 }
 
-// groupOrdersMax is how many orders one sale can make.
-const groupOrdersMax = 4
-
-// splitGroup returns a sale as one request for each of its orders. There are several, of equal size, if it asks for more
-// best seats than an order can have.
-func splitGroup(in *organizer.SellRequest) (parts []organizer.SellRequest, _ error) {
-	const most = holdfast.UnitsPerHoldMax
-	switch {
-	case in.Best <= most:
-		return []organizer.SellRequest{*in}, nil
-	case in.Best > groupOrdersMax*most:
-		return nil, notSold("best", "%d tickets, at most %d", in.Best, groupOrdersMax*most)
-	case len(Selections(&in.Selection)) > 1, len(in.Answers) > 0:
-		return nil, notSold("best", "more than %d tickets need several orders: give no other seats and no add-ons, and "+
-			"skip the questions", most)
-	case in.DiscountMinor != nil, in.Promo != "":
-		return nil, notSold("best", "more than %d tickets need several orders: give their discount as a percentage", most)
-	case in.AccessCode != "":
-		return nil, notSold("access_code", "more than %d tickets need several orders: choose their price types instead", most)
-	case len(in.PriceTypes) > in.Best:
-		return nil, notSold("price_types", "%d for %d tickets", len(in.PriceTypes), in.Best)
-	}
-	count := (in.Best + most - 1) / most
-	for i := range count {
-		from := in.Best * i / count
-		to := in.Best * (i + 1) / count
-		part := *in
-		part.Best = to - from
-		part.TotalMinor = nil // see checkGroupTotal
-		part.PriceTypes = in.PriceTypes[min(from, len(in.PriceTypes)):min(to, len(in.PriceTypes))]
-		if part.IdempotencyKey != "" {
-			part.IdempotencyKey += fmt.Sprint(" ", i)
-		}
-		parts = append(parts, part)
-	}
-	return parts, nil
-}
-
-// checkGroupTotal refuses a sale in several orders if they do not cost its total together, unless it has begun.
-func (c *Call) checkGroupTotal(in *organizer.SellRequest, holds []holdfast.Hold) error {
-	sum := holdfast.Money{Currency: c.Event.Spec.Currency}
-	for _, h := range holds {
-		total, err := c.totalOf(in, &h)
-		if err != nil || h.State == holdfast.HoldSold {
-			return err
-		}
-		sum.AmountMinor += total.AmountMinor
-	}
-	return checkTotal(in, sum)
-}
-
 func checkTotal(in *organizer.SellRequest, total holdfast.Money) error {
 	if in.TotalMinor != nil && *in.TotalMinor != total.AmountMinor {
 		return notSold("total_minor", "the tickets cost %s %s now", total.Decimal(), strings.ToUpper(string(total.Currency)))
 	}
 	return nil
-}
-
-// holdAll returns a hold for each part of a sale, all in one section. After an error it returns those that it has made.
-func (c *Call) holdAll(parts []organizer.SellRequest) (holds []holdfast.Hold, _ error) {
-	for _, part := range parts {
-		if len(holds) > 0 && len(holds[0].Seats) > 0 && !part.AllowApart {
-			name, _ := c.Event.Layout.SeatName(holds[0].Seats[0])
-			part.Section = name.Section
-		}
-		h, err := c.holdToSell(&part)
-		if err != nil {
-			return holds, err
-		}
-		holds = append(holds, h)
-	}
-	return holds, nil
 }
 
 // holdToSell reads the hold that a sale names, or makes one of its selection. The hold may be sold already.

@@ -22,27 +22,20 @@ func TestASchoolOfAHundredIsSoldOnceAndSitsTogether(t *testing.T) {
 	}
 	sale.TotalMinor = new(int64(1000_00))
 	if err := s.send(s.owner, stepOf(organizer.Sell, sale)); !strings.Contains(fmt.Sprint(err), "cost 2000.00") {
-		t.Errorf("the total of one order: %v, want it to contain %q", err, "cost 2000.00")
+		t.Errorf("a wrong total: %v, want it to contain %q", err, "cost 2000.00")
 	}
 	sale.IdempotencyKey = "again"
 	sale.TotalMinor = new(int64(2000_00))
 	for range 2 {
-		first := do(s, organizer.Sell, sale)
-		if first.SaleTotalMinor != 2000_00 {
-			t.Errorf("the sale costs %d, want 200000", first.SaleTotalMinor)
-		}
 		rows := map[string]int{}
-		for _, code := range append(first.SoldWith, first.Code) {
-			for _, ticket := range do(s, organizer.GetOrder, organizer.OrderRef{Event: "gala", Order: code}).Tickets {
-				rows[ticket.Seat.Row]++
-			}
+		for _, ticket := range do(s, organizer.Sell, sale).Tickets {
+			rows[ticket.Seat.Row]++
 		}
 		if got := fmt.Sprint(rows); got != "map[A:25 B:25 C:25 D:25]" {
 			t.Errorf("the seats by row: %s, want %q", got, "map[A:25 B:25 C:25 D:25]")
 		}
 	}
 
-	// The first half of this group would fit.
 	sale.IdempotencyKey = "too many"
 	sale.Best = 120
 	sale.TotalMinor = nil

@@ -208,7 +208,7 @@ func getAttendance(c *Call, _ *organizer.EventRef) (organizer.Attendance, error)
 }
 
 // guestsMax is the most tickets that a search returns. One order always fits.
-const guestsMax = holdfast.UnitsPerHoldMax
+const guestsMax = holdfast.UnitsPerOrderMax
 
 func findGuests(c *Call, in *organizer.GuestSearch) (out organizer.Guests, _ error) {
 	free, err := c.begin(budget.Search, 0)

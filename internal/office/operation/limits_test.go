@@ -79,7 +79,7 @@ func TestRequestsCanHaveExactlyWhatTheLimitsAllow(t *testing.T) {
 		refusal string
 		request func(n int) step
 	}{
-		{groupOrdersMax * holdfast.UnitsPerHoldMax, "257 tickets, at most 256", func(n int) step {
+		{holdfast.UnitsPerOrderMax, "251 tickets; a selection has 1 to 250", func(n int) step {
 			return stepOf(organizer.Sell, saleToMeier(n))
 		}},
 		{invitationDaysMax, "1 to 30 days", func(n int) step {
@@ -104,8 +104,8 @@ func TestRequestsCanHaveExactlyWhatTheLimitsAllow(t *testing.T) {
 		s.must(s.send(s.owner, c.request(c.limit)))
 	}
 	e, err := s.client.Event(t.Context(), client.Named("gala"))
-	if err != nil || e.Orders != groupOrdersMax || e.Total != (holdfast.Counts{Available: 144, Sold: 256}) {
-		t.Errorf("got %+v in %d orders, %v, want 256 sold in %d", e.Total, e.Orders, err, groupOrdersMax)
+	if err != nil || e.Orders != 1 || e.Total != (holdfast.Counts{Available: 150, Sold: 250}) {
+		t.Errorf("got %+v in %d orders, %v, want 250 sold in one", e.Total, e.Orders, err)
 	}
 }
 

@@ -68,8 +68,8 @@ func ticketNamed(o *holdfast.Order, name string) (holdfast.Ticket, error) {
 func (c *Call) findSeats(
 	field string, names []string, fits func(holdfast.SeatIndex, string) bool,
 ) ([]holdfast.SeatIndex, error) {
-	if len(names) > holdfast.UnitsPerHoldMax {
-		return nil, invalidOrder(field, "%d seats, at most %d", len(names), holdfast.UnitsPerHoldMax)
+	if len(names) > holdfast.UnitsPerOrderMax {
+		return nil, invalidOrder(field, "%d seats, at most %d", len(names), holdfast.UnitsPerOrderMax)
 	}
 	units, err := c.Event.Layout.PickSeats(names, fits)
 	if err != nil {

@@ -22,7 +22,7 @@ type Guest struct {
 
 // similarGuestsMax limits the tickets that are found if no name fits exactly. It is one more than a door shows, so that the
 // door can say that there are more.
-const similarGuestsMax = holdfast.UnitsPerHoldMax + 1
+const similarGuestsMax = holdfast.UnitsPerOrderMax + 1
 
 // FindGuests returns the tickets that match an order code, the name of a ticket, or parts of their names as in Search.
 // Similar names count only if no name fits. Unlike Search, it does not search email addresses, so door staff cannot test for one. An error ends the sequence.

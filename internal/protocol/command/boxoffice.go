@@ -47,12 +47,12 @@ func (c *StaffHold) Validate() error {
 	if c.Price.IsSet && c.Change.IsSet() {
 		return malformed("price", "an exchange keeps the prices that were chosen")
 	}
-	return cmp.Or(c.Change.validSelections(c.Selections), inRange("price_types", len(c.Types), 0, holdfast.UnitsPerHoldMax),
-		c.Change.validate())
+	return cmp.Or(c.Change.validSelections(c.Selections, holdfast.UnitsPerOrderMax),
+		inRange("price_types", len(c.Types), 0, holdfast.UnitsPerOrderMax), c.Change.validate())
 }
 
-// validSelections accepts the selections that a Hold can have, except wishes.
-func validSelections(all []SeatSelection) error {
+// validSelections accepts the selections that a Hold can have, except wishes, with up to unitsMax units.
+func validSelections(all []SeatSelection, unitsMax int) error {
 	if err := inRange("selections", len(all), 1, SelectionsMax); err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func validSelections(all []SeatSelection) error {
 		return malformed("selections", "this command cannot select a wish")
 	}
 	r := reader{b: appendSelections(nil, all)}
-	if selections, _ := r.selections(nil, nil, nil); r.err == nil && !reflect.DeepEqual(selections, all) {
+	if selections, _ := r.selections(nil, nil, nil, unitsMax); r.err == nil && !reflect.DeepEqual(selections, all) {
 		return malformed("selections", "a selection has a wrong count, or a field that its kind does not use")
 	}
 	return r.err

@@ -36,7 +36,7 @@ func (c *Scan) Validate() error {
 	}
 	return cmp.Or(
 		inRange("ticket", c.Ticket.Order, 1, holdfast.OrderCodeMax),
-		inRange("ticket", c.Ticket.Number, 1, holdfast.UnitsPerHoldMax),
+		inRange("ticket", c.Ticket.Number, 1, holdfast.UnitsPerOrderMax),
 		validLabel("door", c.Door, 1, holdfast.DoorMax),
 		validText("door", c.Door, 1, holdfast.DoorBytesMax),
 	)

@@ -27,13 +27,14 @@ const (
 // seats.
 type SeatSelection struct {
 	Kind SelectionKind `cbor:"1,keyasint,omitzero"`
-	// Seats lists 1 to UnitsPerHoldMax seats. Only SelectSeats uses it.
+	// Seats lists the seats. Only SelectSeats uses it.
 	Seats []holdfast.SeatIndex `cbor:"2,keyasint,omitempty"`
 	// Section is the section to choose from. SelectBest and SelectWheelchair also accept AnySection.
 	Section holdfast.SectionIndex `cbor:"3,keyasint,omitzero"`
 	// Tier restricts SelectBest and SelectWheelchair to one price tier, unless it is AnyTier.
 	Tier holdfast.TierIndex `cbor:"4,keyasint,omitzero"`
-	// Count is the number of units to choose, at most UnitsPerHoldMax. SelectSeats does not need it.
+	// Count is the number of units to choose. SelectSeats does not need it. Together, a command's selections have at most
+	// UnitsPerHoldMax units, and those of a StaffHold UnitsPerOrderMax.
 	Count uint8 `cbor:"5,keyasint,omitzero"`
 	// Adjacent makes SelectBest and SelectWish choose only seats that are side by side in one row.
 	Adjacent bool `cbor:"6,keyasint,omitzero"`

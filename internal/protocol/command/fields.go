@@ -179,7 +179,7 @@ func appendSeats(b []byte, seats []holdfast.SeatIndex) []byte {
 
 func (r *reader) seatList(to []holdfast.SeatIndex) []holdfast.SeatIndex {
 	n := int(r.u8())
-	if n > ResultSeatsMax {
+	if n > holdfast.UnitsPerOrderMax {
 		r.fail("result", "%d seats", n)
 		return to
 	}
@@ -222,7 +222,7 @@ func appendSelections(b []byte, selections []SeatSelection) []byte {
 // selections decodes a list of seat selections, appending to the two given buffers. The Seats field of each selection
 // points into the second buffer. A wish is stored in the third argument.
 func (r *reader) selections(
-	selections []SeatSelection, seats []holdfast.SeatIndex, wish *Wish,
+	selections []SeatSelection, seats []holdfast.SeatIndex, wish *Wish, unitsMax int,
 ) ([]SeatSelection, []holdfast.SeatIndex) {
 	n := int(r.u8() &^ (networkFlag | specVersionFlag))
 	if r.err == nil && (n == 0 || n > SelectionsMax) {
@@ -266,8 +266,8 @@ func (r *reader) selections(
 			r.fail("selections", "a selection of no units")
 		}
 		units += int(selection.Count)
-		if units > holdfast.UnitsPerHoldMax {
-			r.fail("selections", "more than %d units", holdfast.UnitsPerHoldMax)
+		if units > unitsMax {
+			r.fail("selections", "more than %d units", unitsMax)
 		}
 		selections = append(selections, selection)
 	}

@@ -41,7 +41,7 @@ type Refund struct {
 	OnlyFees bool `cbor:"12,keyasint,omitzero"`
 	// WholePurchase: Amount may come from any order of the purchase, and a refund that names no ticket is of all its tickets.
 	WholePurchase bool `cbor:"13,keyasint,omitzero"`
-	// LinkedTickets are refunded together with Seats: at most holdfast.UnitsPerHoldMax open tickets of the purchase's other
+	// LinkedTickets are refunded together with Seats: at most holdfast.UnitsPerOrderMax open tickets of the purchase's other
 	// orders. For any other ticket the outcome is holdfast.SeatNotInOrder.
 	LinkedTickets []holdfast.TicketID `cbor:"14,keyasint,omitempty"`
 	// AsCredit: the buyer has asked for credit instead of money. The sender must have checked that there is a voucher shop.
@@ -65,8 +65,8 @@ func (c *Refund) Validate() error {
 		return malformed("tickets", "give all, some tickets or an amount; nothing was refunded")
 	case c.Amount != holdfast.Money{} && c.Amount.AmountMinor <= 0:
 		return malformed("amount_minor", "it must be more than 0; nothing was refunded")
-	case len(c.LinkedTickets) > holdfast.UnitsPerHoldMax:
-		return malformed("tickets", "give at most %d of other orders; nothing was refunded", holdfast.UnitsPerHoldMax)
+	case len(c.LinkedTickets) > holdfast.UnitsPerOrderMax:
+		return malformed("tickets", "give at most %d of other orders; nothing was refunded", holdfast.UnitsPerOrderMax)
 	case c.NoTickets && (c.NamesTickets() || c.ReturnSeats):
 		return malformed("seats", "a refund without tickets can neither name seats nor return them")
 	case c.Amount != holdfast.Money{}:
@@ -76,7 +76,7 @@ func (c *Refund) Validate() error {
 	}
 	return cmp.Or(
 		inRange("reason", c.Reason, holdfast.RefundBuyer, holdfast.RefundOrganizer),
-		validSeats(c.Seats, 0, holdfast.UnitsPerHoldMax),
+		validSeats(c.Seats, 0, holdfast.UnitsPerOrderMax),
 		validText("reference", c.ManualReference, 0, ReferenceBytesMax),
 	)
 }
@@ -121,7 +121,7 @@ func (c *ReseatOrder) Validate() error {
 	if len(c.From) == 0 || len(c.From) != len(c.To) {
 		return malformed("seats", "%d old and %d new seats; give one new seat for each old one", len(c.From), len(c.To))
 	}
-	return cmp.Or(validSeats(c.From, 1, holdfast.UnitsPerHoldMax), validSeats(c.To, 1, holdfast.UnitsPerHoldMax))
+	return cmp.Or(validSeats(c.From, 1, holdfast.UnitsPerOrderMax), validSeats(c.To, 1, holdfast.UnitsPerOrderMax))
 }
 
 // ReturnOrder refunds an order, including its fees, at the request of a buyer whose event was postponed. The purchase's

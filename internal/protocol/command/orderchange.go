@@ -27,7 +27,7 @@ func (c *OrderChange) validate() error {
 	if !c.IsSet() && len(c.Tickets) > 0 {
 		return malformed("order", "give the order of the tickets")
 	}
-	err := inRange("tickets", len(c.Tickets), 0, holdfast.UnitsPerHoldMax)
+	err := inRange("tickets", len(c.Tickets), 0, holdfast.UnitsPerOrderMax)
 	for i := 0; err == nil && i < len(c.Tickets); i++ {
 		err = validTicket(c.Tickets[i])
 		if slices.Contains(c.Tickets[:i], c.Tickets[i]) {
@@ -38,11 +38,11 @@ func (c *OrderChange) validate() error {
 }
 
 // validSelections is the function of that name, except that an exchange needs no selection.
-func (c *OrderChange) validSelections(all []SeatSelection) error {
+func (c *OrderChange) validSelections(all []SeatSelection, unitsMax int) error {
 	if len(all) == 0 && len(c.Tickets) > 0 {
 		return nil
 	}
-	return validSelections(all)
+	return validSelections(all, unitsMax)
 }
 
 // KeepPriceType, in StaffHold.Types, chooses no type. A new ticket keeps that of the one that it replaces, or else gets
@@ -70,7 +70,7 @@ func (c *HoldChange) takeSpecVersion() uint32 {
 }
 
 func (c *HoldChange) Validate() error {
-	return cmp.Or(c.Change.validSelections(c.Selections), c.Change.validate())
+	return cmp.Or(c.Change.validSelections(c.Selections, holdfast.UnitsPerHoldMax), c.Change.validate())
 }
 
 // ChangeOrder completes the pending change of an order at the box office. In one step, the old tickets end, the hold

@@ -163,7 +163,7 @@ func (c *RecordDelivery) Validate() error {
 		validText("event", d.EventName, 0, holdfast.NameBytesMax),
 		validText("order", d.OrderCode, 0, holdfast.NameBytesMax),
 		validText("result", d.Result, 0, holdfast.NameBytesMax),
-		inRange("tickets", len(d.Tickets), 0, 64),
+		inRange("tickets", len(d.Tickets), 0, holdfast.UnitsPerOrderMax),
 	)
 }
 

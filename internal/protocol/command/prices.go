@@ -12,7 +12,7 @@ type SetPriceTypes struct {
 	Header      `cbor:"-"`
 	Buyer       holdfast.BuyerID `cbor:"1,keyasint,omitzero"`
 	Hold        holdfast.HoldID  `cbor:"2,keyasint,omitzero"`
-	Seats       []SeatPriceType  `cbor:"3,keyasint,omitempty"` // 1 to UnitsPerHoldMax seats
+	Seats       []SeatPriceType  `cbor:"3,keyasint,omitempty"` // 1 to UnitsPerOrderMax seats
 	SpecVersion uint32           `cbor:"4,keyasint,omitzero"`  // optional: see SpecVersionOf
 }
 
@@ -21,7 +21,7 @@ var _ = declare[SetPriceTypes](96, "set_price_types", sellers, keyed|shopping)
 func (c *SetPriceTypes) takeSpecVersion() uint32 { return take(&c.SpecVersion) }
 
 func (c *SetPriceTypes) Validate() error {
-	err := inRange("seats", len(c.Seats), 1, holdfast.UnitsPerHoldMax)
+	err := inRange("seats", len(c.Seats), 1, holdfast.UnitsPerOrderMax)
 	for _, s := range c.Seats {
 		err = cmp.Or(err, validSeat(s.Seat))
 	}

@@ -100,7 +100,8 @@ const (
 	hasAll = 1<<iota - 1
 )
 
-// ResultSeatsMax is the maximum length of each list of seats in a Result.
+// ResultSeatsMax is the most seats that a refusal lists, in each list of a Result. Clients of v0.1.0 read no more. The seats
+// of a hold or an order are always complete.
 const ResultSeatsMax = holdfast.UnitsPerHoldMax
 
 // fields returns a bit mask of the fields that are set in r.

@@ -129,7 +129,7 @@ func TestResultsHaveOneForm(t *testing.T) {
 		"attempt zero":                          "09000120000000" + "00000000",
 		"an empty list of unavailable seats":    "06000140000000" + "00",
 		"an empty list of alternatives":         "06000180000000" + "00",
-		"65 seats with a matching count":        "0a01011000000041" + hex.EncodeToString(make([]byte, 65*4)),
+		"251 seats with a matching count":       "f2030110000000fb" + hex.EncodeToString(make([]byte, 251*4)),
 		"a seat index above the limit":          "0a000110000000" + "01" + "00002000",
 		"a remaining limit of zero":             "07000100010000" + "0000",
 		"a retry delay of 0 ms":                 "09000100020000" + "00000000",

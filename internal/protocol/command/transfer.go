@@ -95,7 +95,7 @@ var _ = declare[WithdrawReturn](109, "withdraw_return", frontends, keyed)
 func (c *WithdrawReturn) Validate() error { return validTicket(c.Ticket) }
 
 func validTicket(number holdfast.TicketNumber) error {
-	return inRange("ticket", number, 1, holdfast.UnitsPerHoldMax)
+	return inRange("ticket", number, 1, holdfast.UnitsPerOrderMax)
 }
 
 // A repeated request has a new id for the transfer, and a newly encrypted address. It finds the ticket's version and its open

@@ -25,14 +25,34 @@ type Ticket struct {
 // modules a side) holds at level M. The signature takes 103 of them. Base32 has only capital letters and digits, which
 // QR codes encode compactly and hand scanners type without a dead key. The code does not name its key, because a verifier
 // has few and can try each. Another format needs another prefix. The scanner page has a copy of Parse in JavaScript.
+//
+// The body has seven bits for the number, and no room for another. So the code of a number from 128 has the prefix "HG", and
+// a signing domain of its own, which keeps the holder of ticket 1 from making ticket 129.
 const (
-	codePrefix = "HF"
-	// signingDomain is prepended to the signed data. Changing it would invalidate all tickets.
-	signingDomain = "holdfast ticket v2\x00"
 	addOnBit      = 0x80
 	fixedBytes    = 3 + 4 + 2 + 1
 	codeLengthMax = 130
 )
+
+// A numberRange has the ticket numbers from first to first+127.
+type numberRange struct {
+	first  holdfast.TicketNumber
+	prefix string
+	// signingDomain is prepended to the signed data. Changing it would invalidate all tickets.
+	signingDomain string
+}
+
+var (
+	lowNumbers  = numberRange{0, "HF", "holdfast ticket v2\x00"}
+	highNumbers = numberRange{128, "HG", "holdfast ticket v2+128\x00"}
+)
+
+func (t Ticket) numberRange() numberRange {
+	if t.Number >= highNumbers.first {
+		return highNumbers
+	}
+	return lowNumbers
+}
 
 var encoding = base32.StdEncoding.WithPadding(base32.NoPadding)
 
@@ -60,21 +80,24 @@ func (s *Signer) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(ticket si
 
 // Code returns the code of a ticket. The same ticket always has the same code.
 func (s *Signer) Code(t Ticket) string {
-	body := t.body()
-	return format(body, ed25519.Sign(s.key, append([]byte(signingDomain), body...)))
+	return t.code(ed25519.Sign(s.key, t.signedData()))
+}
+
+func (t Ticket) signedData() []byte {
+	return append([]byte(t.numberRange().signingDomain), t.body()...)
 }
 
 func (t Ticket) body() []byte {
 	b := binary.BigEndian.AppendUint32([]byte{byte(t.Event >> 16), byte(t.Event >> 8), byte(t.Event)}, uint32(t.Order))
-	b = append(binary.BigEndian.AppendUint16(b, t.Check), byte(t.Number))
+	b = append(binary.BigEndian.AppendUint16(b, t.Check), byte(t.Number-t.numberRange().first))
 	if t.AddOn {
 		b[len(b)-1] |= addOnBit
 	}
 	return binary.AppendUvarint(b, uint64(t.Version))
 }
 
-func format(body, signature []byte) string {
-	return codePrefix + encoding.EncodeToString(append(body, signature...))
+func (t Ticket) code(signature []byte) string {
+	return t.numberRange().prefix + encoding.EncodeToString(append(t.body(), signature...))
 }
 
 // Parsed is a well-formed code whose signature has not been checked.
@@ -89,7 +112,11 @@ func Parse(code string) (Parsed, bool) {
 		return Parsed{}, false
 	}
 	code = strings.ToUpper(code)
-	b, err := encoding.DecodeString(strings.TrimPrefix(code, codePrefix))
+	numbers := lowNumbers
+	if strings.HasPrefix(code, highNumbers.prefix) {
+		numbers = highNumbers
+	}
+	b, err := encoding.DecodeString(strings.TrimPrefix(code, numbers.prefix))
 	if err != nil || len(b) <= fixedBytes+ed25519.SignatureSize {
 		return Parsed{}, false
 	}
@@ -98,12 +125,12 @@ func Parse(code string) (Parsed, bool) {
 		Event:   holdfast.EventID(binary.BigEndian.Uint32(b) >> 8),
 		Order:   holdfast.OrderCode(binary.BigEndian.Uint32(b[3:])),
 		Check:   binary.BigEndian.Uint16(b[7:]),
-		Number:  holdfast.TicketNumber(b[9] &^ addOnBit),
+		Number:  numbers.first + holdfast.TicketNumber(b[9]&^addOnBit),
 		Version: uint32(version),
 	}}
 	// Encoding it again rejects every other spelling, so that each ticket has exactly one valid code.
 	p := Parsed{t, b[len(b)-ed25519.SignatureSize:]}
-	if t.IsManual() || format(t.body(), p.signature) != code {
+	if t.IsManual() || t.code(p.signature) != code {
 		return Parsed{}, false
 	}
 	return p, true
@@ -111,5 +138,5 @@ func Parse(code string) (Parsed, bool) {
 
 // SignedBy reports whether the code has a valid signature by this key.
 func (p *Parsed) SignedBy(key ed25519.PublicKey) bool {
-	return ed25519.Verify(key, append([]byte(signingDomain), p.Ticket.body()...), p.signature)
+	return ed25519.Verify(key, p.Ticket.signedData(), p.signature)
 }

@@ -1,6 +1,7 @@
 package seating
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -91,7 +92,7 @@ func (p *Picker) pickAddOns(inv *Inventory, req *Request) holdfast.Outcome {
 			}
 		}
 	}
-	if len(p.Units) > holdfast.UnitsPerHoldMax {
+	if len(p.Units) > cmp.Or(req.UnitsMax, holdfast.UnitsPerHoldMax) {
 		return holdfast.HoldTooLarge
 	}
 	return holdfast.OK

@@ -22,7 +22,7 @@ const (
 	segmentsPerGroup = 64
 
 	// runLengthMax is the longest run of adjacent available units that the index distinguishes. No request can ask for more.
-	runLengthMax = holdfast.UnitsPerHoldMax
+	runLengthMax = holdfast.UnitsPerOrderMax
 )
 
 // Compile-time check: run lengths fit into a byte.

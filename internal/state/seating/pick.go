@@ -41,6 +41,7 @@ type Request struct {
 	Replaced  []holdfast.SeatIndex
 	Withheld  []holdfast.SeatIndex // available units that this request may not have
 	StepsUsed int                  // by the command's earlier searches: see StepsMax
+	UnitsMax  int                  // how many tickets and add-ons the hold may have; 0 means holdfast.UnitsPerHoldMax
 	// ScatterSeed, unless it is 0, chooses standing tickets and add-ons at random: see scatter.go.
 	ScatterSeed uint64
 

@@ -18,7 +18,7 @@ type modelBill struct {
 	addOns, addOnsDiscount           int64 // parts of price and discount
 	ticketBps, addOnBps, feeBps      uint16
 	taxIncluded                      bool
-	claimed                          [holdfast.UnitsPerHoldMax]int64 // of each ticket: the part of discount that is not spread by price
+	claimed                          [holdfast.UnitsPerOrderMax]int64 // of each ticket: the part of discount that is not spread by price
 }
 
 // rounded returns a × b ÷ c, rounded half up, or 0 if c is 0.

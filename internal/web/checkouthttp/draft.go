@@ -48,7 +48,7 @@ func draftOfRequest(r *server.Request, body *CheckoutRequest) url.Values {
 		draft.Set("billing.address", billing.Address)
 		draft.Set("billing.tax_id", billing.TaxID)
 	}
-	for q, about := range checkout.Questions(r.Event.Settings(), body.Seats[:min(len(body.Seats), holdfast.UnitsPerHoldMax)]) {
+	for q, about := range checkout.Questions(r.Event.Settings(), body.Seats[:min(len(body.Seats), holdfast.UnitsPerOrderMax)]) {
 		draft.Set(checkout.AnswerInput(&q, about), body.Answers[checkout.AnswerKey(q.Name, about)])
 	}
 	return draft

@@ -2,9 +2,10 @@
 const base32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 const orderAlphabet = "34679ACDEFHJKMNPQRTWXY";
 const domain = new TextEncoder().encode("holdfast ticket v2\0");
+const highDomain = new TextEncoder().encode("holdfast ticket v2+128\0"); // for the ticket numbers from 128
 
 // findCode returns the code with which a text ends, or undefined. Some hand scanners type a prefix first.
-export const findCode = (text) => text.trim().toUpperCase().match(/HF[A-Z2-7]{120,128}$/)?.[0];
+export const findCode = (text) => text.trim().toUpperCase().match(/H[FG][A-Z2-7]{120,128}$/)?.[0];
 
 // externalHashes returns the hash of each external code that some texts may stand for. It is ExternalReadings and
 // HashExternal in Go. Without HTTPS a browser cannot hash.
@@ -29,6 +30,7 @@ export function parse(code) {
     if ((count += 5) >= 8) bytes.push(bits >> (count -= 8) & 255);
   }
   const body = bytes.slice(0, -64);
+  const isHigh = code.startsWith("HG");
   const number = (from, to) => body.slice(from, to).reduce((n, byte) => n * 256 + byte, 0);
   let order = "";
   for (let rest = number(3, 7) - 1; order.length < 7; rest = Math.floor(rest / 22)) {
@@ -36,11 +38,11 @@ export function parse(code) {
   }
   return {
     event: number(0, 3),
-    ticket: `${order}-${body[9] & 127}`,
+    ticket: `${order}-${(body[9] & 127) + (isHigh ? 128 : 0)}`,
     check: number(7, 9),
     add_on: body[9] > 127,
     version: body.slice(10).reduceRight((n, byte) => n * 128 + (byte & 127), 0),
-    signed: Uint8Array.from([...domain, ...body]),
+    signed: Uint8Array.from([...(isHigh ? highDomain : domain), ...body]),
     signature: Uint8Array.from(bytes.slice(-64)),
   };
 }

@@ -5,6 +5,7 @@ import { verdictOf } from "./verdict.js";
 
 const answerWaitMs = 4000; // longer than the election of a new leader
 const syncMs = 5000, listMs = 60000, figuresMs = 15000;
+const ticketsPerOrderMax = 250; // holdfast.UnitsPerOrderMax
 const textMax = 400; // no code is longer
 const sentKept = 50; // how many scans stay on the device although the list knows them
 
@@ -119,7 +120,7 @@ export class Door extends EventTarget {
     const response = this.state === "online" && await this.#call("POST", "/guests/search", { text }, 30000, true);
     if (response) return response.body;
     const [order, number] = text.toUpperCase().replace(/\s/g, "").split("-");
-    const names = number ? [`${order}-${number}`] : Array.from({ length: 64 }, (_, i) => `${order}-${i + 1}`);
+    const names = number ? [`${order}-${number}`] : Array.from({ length: ticketsPerOrderMax }, (_, i) => `${order}-${i + 1}`);
     return { offline: true, guests: names.map((name) => this.#ticket(name)).filter((t) => t.seat) };
   }
 
