@@ -29,6 +29,9 @@ type expectedPayment struct {
 	// anyone with the link can begin. A link has it while it is open, and a transfer until it has an order.
 	Recipient []byte        `cbor:"9,keyasint,omitempty"`
 	Transfer  *bankTransfer `cbor:"10,keyasint,omitempty"` // nil for a link
+	// The next two are those of command.SendPaymentLink.
+	Reference    string `cbor:"21,keyasint,omitzero"`
+	WithoutEmail bool   `cbor:"22,keyasint,omitzero"`
 }
 
 func (x *expectedPayment) hasEnded() bool { return x.State != holdfast.PaymentLinkOpen }
@@ -208,6 +211,9 @@ func (m *Machine) allowsLateSale(e *event, hold holdfast.HoldID) bool {
 // settleExpected gives the order that a hold is becoming the cashier and the promotion code of its expected payment.
 func (m *Machine) settleExpected(e *event, x *expectedPayment, o *orderRecord, details *orderDetails) {
 	o.Cashier = x.Cashier
+	if x.Reference != "" {
+		m.state.expectOnlinePayment(details, x.Reference)
+	}
 	if x.Discount.Promo != (holdfast.PromoCode{}) {
 		details.Promo = x.Discount.Promo
 		o.CountsPromo = true

@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -67,7 +68,8 @@ func (m *Machine) sendPaymentLink(c *command.SendPaymentLink) holdfast.Outcome {
 
 // planPaymentLink returns the link that a command asks for, or why it is refused.
 func (m *Machine) planPaymentLink(e *event, h *holdRecord, c *command.SendPaymentLink) (expectedPayment, holdfast.Outcome) {
-	link := expectedPayment{Hold: h.ID, State: holdfast.PaymentLinkOpen, Discount: c.Discount, SentMs: m.state.wallMs}
+	link := expectedPayment{Hold: h.ID, State: holdfast.PaymentLinkOpen, Discount: c.Discount, SentMs: m.state.wallMs,
+		Reference: strings.Clone(c.Reference), WithoutEmail: c.WithoutEmail}
 	if outcome := m.checkMayChange(h, h.ID.StaffBuyer()); outcome != holdfast.OK {
 		return link, outcome
 	}
@@ -143,7 +145,7 @@ func (m *Machine) hasRecipient(link *expectedPayment) bool {
 	if r, ok := m.pendingChangeOf(link.Hold); ok {
 		return m.hasAddress(m.state.orders.At(r.order))
 	}
-	return len(link.Recipient) > 0
+	return len(link.Recipient) > 0 && !link.WithoutEmail
 }
 
 // emailCancelledLink tells the customer. For a change, it joins any other email of the same action to that buyer.

@@ -10,7 +10,7 @@ import (
 
 // This file has the record of a payment, lists an order's payments, and says from which of them a refund comes.
 
-// orderPayment is a holdfast.OrderPayment, or the payment that an invoice expects. It never changes. A payment at the provider has
+// orderPayment is a holdfast.OrderPayment, or the payment that an invoice or a link expects. It never changes. A payment at the provider has
 // a paymentRecord instead, which also follows its capture and its disputes.
 //
 // An order stores its vouchers first, then the rest of its sale, and then what has come later.
@@ -39,10 +39,18 @@ func (s *state) expectPayment(details *orderDetails) {
 	s.orderPayments.Append(&details.Payments, orderPayment{Method: holdfast.ByBankTransfer, IsExpected: true, IsAtSale: true})
 }
 
+// expectOnlinePayment keeps the reference that staff have given a payment link, for the payment of its future order.
+func (s *state) expectOnlinePayment(details *orderDetails, text string) {
+	s.orderPayments.Append(&details.Payments,
+		orderPayment{Method: holdfast.Online, IsExpected: true, IsAtSale: true, Reference: newReference(text)})
+}
+
+func (p *orderPayment) isOfLink() bool { return p.IsExpected && p.Method == holdfast.Online }
+
 // invoiceOf returns the payment that an order was sold without, or nil.
 func (s *state) invoiceOf(details *orderDetails) *orderPayment {
 	for p := range s.orderPayments.Backward(details.Payments) {
-		if p.IsExpected {
+		if p.IsExpected && !p.isOfLink() {
 			return p
 		}
 	}
@@ -104,6 +112,11 @@ func (s *state) manualPaymentsOf(o *orderRecord) []orderPayment {
 func (s *state) paymentsFor(o *orderRecord, details *orderDetails) []orderPayment {
 	all := slices.DeleteFunc(s.orderPayments.Values(details.Payments), func(p orderPayment) bool { return p.IsExpected })
 	if online := s.providerPaymentOf(o, details); online.AmountMinor > 0 {
+		for p := range s.orderPayments.Backward(details.Payments) {
+			if p.isOfLink() {
+				online.Reference = p.Reference
+			}
+		}
 		_, vouchers := s.paidByVouchers(details)
 		return slices.Insert(all, int(vouchers), online)
 	}

@@ -28,6 +28,9 @@ type PaymentLinkRequest struct {
 
 	Name  string `json:"name,omitempty" cli:"-"`
 	Email string `json:"email,omitempty" cli:"-"` // gets the link; without it, no email is sent
+	// Billing is the addressee of the invoice, unless the customer enters another at the checkout.
+	Billing   *Billing `json:"billing,omitempty" cli:"-"`
+	Reference string   `json:"reference,omitempty" help:"such as a purchase order's number; it is stored permanently, so leave out names"`
 }
 
 // LinkValidity says how long a payment link holds its seats. It never does so beyond the end of the event.

@@ -1,6 +1,7 @@
 package frontend_test
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -79,6 +80,34 @@ func TestErasureCancelsPaymentLinks(t *testing.T) {
 	webtest.StaffCall(c.FullShop, organizer.EraseBuyer, ref)
 	for _, link := range links {
 		c.wantCancelled(link)
+	}
+}
+
+func TestTheOrderOfALinkHasWhatStaffHaveEntered(t *testing.T) {
+	c := newCaller(t)
+	school := &organizer.Billing{Name: "Hill School", Address: "1 Hill Road"}
+	council := &organizer.Billing{Name: "Council", Address: "2 Town Square"}
+	for i, x := range []struct {
+		address       string
+		entered, want *organizer.Billing
+	}{{"ann@example.org", nil, school}, {"", nil, school}, {"ann@example.org", council, council}} {
+		reference := fmt.Sprint("PO-77", i)
+		link := webtest.StaffCall(c.FullShop, organizer.SendPaymentLink, organizer.PaymentLinkRequest{
+			EventAction: organizer.EventAction{Event: "first"}, Selection: organizer.Selection{Best: 1},
+			Name: "Ann", Email: x.address, Billing: school, Reference: reference})
+		if emails, _ := c.Settle(); len(emails) != min(len(x.address), 1) || link.Emails != len(emails) || link.Name != "Ann" {
+			t.Errorf("%d emails for the link %+v", len(emails), link)
+		}
+		id := payLink(c.FullShop, link, checkouthttp.CheckoutRequest{Name: "Ann", Email: "ann@example.org", Billing: x.entered})
+		if order := c.Show(id); order.Status != "paid" || len(order.Payments) != 1 || order.Payments[0].Reference != reference {
+			t.Errorf("the order is %s, with the payments %+v", order.Status, order.Payments)
+		}
+		c.Dashboard(id).WantText(reference, x.want.Name)
+		found := webtest.StaffCall(c.FullShop, organizer.SearchOrders,
+			organizer.OrderSearch{EventRef: organizer.EventRef{Event: "first"}, Query: reference})
+		if len(found.Items) != 1 || found.Items[0].Order != id {
+			t.Errorf("%s finds %d orders", reference, len(found.Items))
+		}
 	}
 }
 

@@ -3421,8 +3421,6 @@ components:
         captured_minor: {type: integer}
         payments: {items: {$ref: '#/components/schemas/OrderPayment'}, type: array, description: 'oldest first, like refunds'}
         refunds: {items: {$ref: '#/components/schemas/OrderRefund'}, type: array}
-        sold_with: {items: {type: string}, type: array, description: 'Only in the answer to a sale of more tickets than an order can have: the codes of the other orders, and what all cost together.'}
-        sale_total_minor: {type: integer}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
         purchase: {$ref: '#/components/schemas/Purchase', description: 'The whole purchase, of which this order is one sale. getOrder always has it, and findOrders if it has several orders.'}
@@ -4015,8 +4013,6 @@ components:
         captured_minor: {type: integer}
         payments: {items: {$ref: '#/components/schemas/OrderPayment'}, type: array, description: 'oldest first, like refunds'}
         refunds: {items: {$ref: '#/components/schemas/OrderRefund'}, type: array}
-        sold_with: {items: {type: string}, type: array, description: 'Only in the answer to a sale of more tickets than an order can have: the codes of the other orders, and what all cost together.'}
-        sale_total_minor: {type: integer}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
         purchase: {$ref: '#/components/schemas/Purchase', description: 'The whole purchase, of which this order is one sale. getOrder always has it, and findOrders if it has several orders.'}
@@ -4274,6 +4270,8 @@ components:
         valid_for: {type: string, description: 'how long the seats are held, from 1m to 168h; by default 24h'}
         name: {type: string}
         email: {type: string, description: 'gets the link; without it, no email is sent'}
+        billing: {$ref: '#/components/schemas/Billing', description: 'billing is the addressee of the invoice, unless the customer enters another at the checkout.'}
+        reference: {type: string, description: 'such as a purchase order''s number; it is stored permanently, so leave out names'}
       additionalProperties: false
       type: object
       description: PaymentLinkRequest is a sale whose customer pays online.

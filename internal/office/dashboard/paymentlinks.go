@@ -42,7 +42,7 @@ func (req *request) sendLinkOfBasket(sale *organizer.SellRequest) error {
 	link, err := organizer.SendPaymentLink.Call(req.Context(), req.caller(), organizer.PaymentLinkRequest{
 		EventAction: organizer.EventAction{Event: req.Event.Name, IdempotencyKey: req.formHash()},
 		Hold:        sale.Hold, Discount: sale.Discount, TotalMinor: sale.TotalMinor, LinkValidity: req.formValidity(),
-		Name: sale.Name, Email: sale.Email})
+		Name: sale.Name, Email: sale.Email, Billing: sale.Billing, Reference: sale.Reference})
 	if err != nil {
 		return req.renderSell(err)
 	}

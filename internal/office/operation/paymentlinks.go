@@ -55,6 +55,16 @@ func sendPaymentLink(c *Call, in *organizer.PaymentLinkRequest) (none organizer.
 	if err != nil {
 		return none, err
 	}
+	customer, err := linkCustomer(in)
+	if err != nil {
+		return none, err
+	}
+	cmd.WithoutEmail = customer != person.Person{} && customer.Email.IsZero()
+	cmd.Reference = strings.TrimSpace(in.Reference)
+	if len(cmd.Reference) > command.ReferenceBytesMax {
+		return none, apierror.Invalid("reference", "shorten it by %d characters; nothing was sent",
+			len([]rune(cmd.Reference[command.ReferenceBytesMax:])))
+	}
 	h, err := c.holdToSell(&organizer.SellRequest{EventAction: in.EventAction, Selection: in.Selection,
 		PriceTypes: in.PriceTypes, AccessCode: in.AccessCode, Hold: in.Hold})
 	if err != nil {
@@ -70,7 +80,7 @@ func sendPaymentLink(c *Call, in *organizer.PaymentLinkRequest) (none organizer.
 		if in.TotalMinor != nil {
 			cmd.AmountMinor = *in.TotalMinor
 		}
-		if err := c.storeRecipient(&h, in); err != nil {
+		if err := c.storeRecipient(&h, customer); err != nil {
 			return err
 		}
 		return c.send(cmd)
@@ -84,20 +94,29 @@ func sendPaymentLink(c *Call, in *organizer.PaymentLinkRequest) (none organizer.
 	return c.readChangedLink(organizer.SendPaymentLink.Row, h.ID)
 }
 
+// linkCustomer returns what staff have entered about the customer of a link.
+func linkCustomer(in *organizer.PaymentLinkRequest) (customer person.Person, err error) {
+	customer.Name = strings.TrimSpace(in.Name)
+	if in.Billing != nil {
+		if customer.Billing, err = person.CleanBilling(person.Billing(*in.Billing)); err != nil {
+			return customer, err
+		}
+	}
+	if customer.Email, err = optionalAddress(in.Email); err != nil || customer.Email.IsZero() {
+		return customer, err
+	}
+	return person.Clean(customer)
+}
+
 // storeRecipient stores who gets the link of a sale. It leaves the data of a buyer's hold, and of an earlier link, alone.
-func (c *Call) storeRecipient(h *holdfast.Hold, in *organizer.PaymentLinkRequest) error {
-	address, err := optionalAddress(in.Email)
+func (c *Call) storeRecipient(h *holdfast.Hold, customer person.Person) error {
 	switch {
-	case err != nil, address.IsZero():
-		return err
+	case customer == person.Person{}:
+		return nil
 	case c.Vault == nil:
 		return errNoVault
 	case h.Buyer != h.ID.StaffBuyer(), h.HasPaymentLink:
 		return nil // the shard refuses the link
-	}
-	customer, err := person.Clean(person.Person{Name: strings.TrimSpace(in.Name), Email: address})
-	if err != nil {
-		return err
 	}
 	return c.storeCustomer(h.ID, customer)
 }

@@ -20,12 +20,17 @@ type SendPaymentLink struct {
 	AmountMinor int64 `cbor:"3,keyasint,omitzero"`
 	// ValidMs is how long the seats stay held, unless the event ends earlier; 0 means holdfast.PaymentLinkMsDefault.
 	ValidMs uint32 `cbor:"4,keyasint,omitzero"`
+	// Reference, of at most ReferenceBytesMax, becomes that of the online payment: see holdfast.OrderPayment.
+	Reference string `cbor:"5,keyasint,omitzero"`
+	// WithoutEmail says that the person who is stored with the hold of a sale has no address.
+	WithoutEmail bool `cbor:"6,keyasint,omitzero" audit:"-"`
 }
 
 var _ = declare[SendPaymentLink](114, "send_payment_link", owners|role.BoxOffice, audited|keyed)
 
 func (c *SendPaymentLink) Validate() error {
-	return cmp.Or(ValidDiscount(c.Discount), inRange("valid_for", c.ValidMs, 0, holdfast.PaymentLinkMsMax))
+	return cmp.Or(ValidDiscount(c.Discount), inRange("valid_for", c.ValidMs, 0, holdfast.PaymentLinkMsMax),
+		validText("reference", c.Reference, 0, ReferenceBytesMax))
 }
 
 // ResendPaymentLink emails an open link again. Its deadline stays.

@@ -93,6 +93,13 @@ func (s *Service) encryptDetails(
 	case s.Vault == nil:
 		return nil, nil
 	}
+	if h.HasPaymentLink && details.Billing == (person.Billing{}) {
+		recipient, _, err := s.Vault.LookupLinkRecipient(ctx, person.StoreOf(s.Client), e.EventRef, h.ID)
+		if err != nil && !errors.Is(err, holdfast.Denied) { // an edge frontend may not read personal data
+			return nil, err
+		}
+		details.Billing = recipient.Billing
+	}
 	p, err := person.Clean(person.Person{
 		Name:     details.Name,
 		Email:    details.Email,
