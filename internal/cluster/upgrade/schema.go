@@ -92,7 +92,8 @@ func (s *schema) compile(t reflect.Type) check {
 			}
 		}
 	case reflect.Uint8: // enumerations; zero is always allowed
-		if values, ok := s.namesByType[t.String()]; ok {
+		// A type without values is a plain number, such as that of a ticket.
+		if values := s.namesByType[t.String()]; len(values) > 0 {
 			var known [256]bool
 			for i := range known {
 				known[i] = i == 0 || slices.Contains(values, strconv.Itoa(i))

@@ -107,6 +107,13 @@ func TestCommandsOfOlderVersionsStillExist(t *testing.T) {
 	}
 }
 
+func TestPlainNumbersAreNoNewValues(t *testing.T) {
+	scan := &command.Scan{Scan: holdfast.ScanID{1}, Door: "North", Ticket: holdfast.TicketRef{Order: 1, Number: 2}}
+	if _, withheld, err := Withhold(Oldest, command.Append(nil, scan)); err != nil || len(withheld) > 0 {
+		t.Errorf("a scan is withheld: %v, %v", withheld, err)
+	}
+}
+
 func TestNewKindsFieldsAndValuesAreWithheld(t *testing.T) {
 	defer func(s *schema) { olderSchemas[Oldest] = s }(olderSchemas[Oldest])
 	olderSchemas[Oldest] = parseSchema(commandList(Oldest) + `
