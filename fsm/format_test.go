@@ -24,6 +24,7 @@ func releasedSnapshot(t testing.TB) []byte {
 
 // withoutLaterFields removes the fields that answers have gained since v0.1.0, if they are zero.
 var withoutLaterFields = strings.NewReplacer(
+	" HasAccount:false", "",
 	" Vouchers:{Enabled:false}", "", " Voucher:"+holdfast.TicketID{}.String()+" VoucherUse:"+fmt.Sprint(holdfast.VoucherUseID{}), "",
 	" Payment:0 IsSurplus:false", "", " Vouchers:[]", "", " ChoiceUntil:"+time.Time{}.String(), "",
 	" Card:"+fmt.Sprint(holdfast.Trait{})+" Subject:", " Subject:",

@@ -130,8 +130,22 @@ func (m *Machine) beginBankTransfer(c *command.BeginBankTransfer) holdfast.Outco
 		m.incrementPromo(e.index, c.Promo)
 	}
 	m.state.addExpected(e, x)
+	m.leaveTimeToConfirm(e, slot)
 	m.emailAboutExpected(e, x, holdfast.NotificationPaymentLink)
 	return holdfast.OK
+}
+
+// leaveTimeToConfirm gives a hold the pay window for the email to arrive. A buyer can choose a transfer again and again, so the hold
+// lasts no longer than with an extension and a card. A hold on credit gets no more time.
+func (m *Machine) leaveTimeToConfirm(e *event, slot holdSlot) {
+	h := m.state.holds.At(slot)
+	if m.ticketsOnCredit(e, h.Network) > 0 {
+		return
+	}
+	window := clockFromMs(e.rules.PayWindowMs)
+	madeBy := holdfast.CommandID(h.ID).ValidUntil()
+	latest := madeBy + clockFromMs(e.rules.HoldTTLMs) + clockFromMs(e.rules.ExtensionMs) + window
+	m.setDeadlines(slot, max(h.Deadline, min(m.state.clock+window, latest)), h.UsualDeadline)
 }
 
 // newBankReference returns a reference that no event in memory has. The buyer cannot compute it, because the hash of their

@@ -23,6 +23,7 @@ type transferPart struct {
 	Reference   string               `cbor:"6,keyasint,omitzero"`
 	Cashier     uint16               `cbor:"7,keyasint,omitzero"`
 	IsReversed  bool                 `cbor:"8,keyasint,omitzero"`
+	Payer       holdfast.Trait       `cbor:"9,keyasint,omitzero"` // until LeftMs
 }
 
 func (p *transferPart) arrival() reclassification {
@@ -57,6 +58,14 @@ func (t *bankTransfer) receivedMinor() (minor int64) {
 		}
 	}
 	return minor
+}
+
+// payersWith returns the accounts of the transfer's parts and of its last payment. Each is zero if it is not known.
+func (t *bankTransfer) payersWith(last holdfast.Trait) (payers []holdfast.Trait) {
+	for _, p := range t.Parts {
+		payers = append(payers, p.Payer)
+	}
+	return append(payers, last)
 }
 
 func (t *bankTransfer) hasEntry(entry holdfast.BankEntryID) bool {
@@ -125,19 +134,27 @@ func (m *Machine) receiveBankTransfer(e *event, x *expectedPayment, c *command.R
 		x = e.findExpected(x.Hold)
 	}
 	slot := m.findHold(x.Hold)
+	payers := x.Transfer.payersWith(c.Payer)
+	mayNotBuy := func(payer holdfast.Trait) bool {
+		traits := withCard(x.Transfer.Traits, payer)
+		return m.checkTraitsOfHold(e, s.holds.At(slot), &traits) != holdfast.OK
+	}
 	switch {
 	case slot != 0 && isPart:
-		m.addPart(e, x, &p)
+		m.addPart(e, x, &p, c.Payer)
 		return holdfast.OK
-	case slot != 0 && m.checkTraitsOfHold(e, s.holds.At(slot), &x.Transfer.Traits) != holdfast.OK:
+	case slot != 0 && slices.ContainsFunc(payers, mayNotBuy):
 		m.cancelWithoutEmail(e, x.Hold)
 		slot = 0
 	case slot == 0 && p.AmountMinor >= due:
-		slot = m.holdAgain(e, x)
+		slot = m.holdAgain(e, x, c.Payer)
 	}
 	switch {
 	case slot != 0:
 		m.sellByTransfer(e, slot, x, p)
+		for _, payer := range payers {
+			m.addCard(s.holds.At(slot).Order, payer)
+		}
 	case m.isSold(x.Hold): // its parts have got their order just now
 		m.payNewOrder(s.holds.At(m.findHold(x.Hold)).Order, []orderPayment{p}, nil)
 	default:
@@ -147,9 +164,9 @@ func (m *Machine) receiveBankTransfer(e *event, x *expectedPayment, c *command.R
 }
 
 // addPart keeps money that is too little, and asks the buyer for the rest.
-func (m *Machine) addPart(e *event, x *expectedPayment, p *orderPayment) {
+func (m *Machine) addPart(e *event, x *expectedPayment, p *orderPayment, payer holdfast.Trait) {
 	part := transferPart{AmountMinor: p.AmountMinor, AtMs: m.state.wallMs, BookedMs: p.BookedMs, BankEntry: p.BankEntry,
-		Reference: p.Reference.String(), Cashier: p.Cashier}
+		Reference: p.Reference.String(), Cashier: p.Cashier, Payer: payer}
 	x = m.state.updateExpected(e, x.Hold, func(x *expectedPayment) { x.Transfer.Parts = append(x.Transfer.Parts, part) })
 	m.state.indexReclassification(&m.state.orderIndex, e, 0, part.arrival())
 	m.emailAboutExpected(e, x, holdfast.NotificationPaymentLink)
@@ -172,6 +189,7 @@ func (m *Machine) reversePart(e *event, x *expectedPayment, c *command.CorrectPa
 
 func (m *Machine) takePart(e *event, p *transferPart) {
 	p.LeftMs = max(m.state.wallMs, 1)
+	p.Payer = holdfast.Trait{}
 	m.state.indexReclassification(&m.state.orderIndex, e, 0, p.departure())
 }
 
@@ -180,9 +198,9 @@ func (m *Machine) takeParts(e *event, hold holdfast.HoldID) (payments []orderPay
 	m.state.updateExpected(e, hold, func(x *expectedPayment) {
 		for i := range x.Transfer.Parts {
 			if p := &x.Transfer.Parts[i]; p.LeftMs == 0 {
-				m.takePart(e, p)
 				payments = append(payments, orderPayment{AmountMinor: p.AmountMinor, BookedMs: p.BookedMs, BankEntry: p.BankEntry,
-					Cashier: p.Cashier, Method: holdfast.ByBankTransfer, Reference: newReference(p.Reference)})
+					Cashier: p.Cashier, Method: holdfast.ByBankTransfer, Reference: newReference(p.Reference), HasPayer: !p.Payer.IsZero()})
+				m.takePart(e, p)
 			}
 		}
 	})
@@ -198,12 +216,12 @@ func (m *Machine) refundParts(e *event, hold holdfast.HoldID) {
 }
 
 // holdAgain makes the hold of an expired transfer anew, if late money may buy its seats. Otherwise it returns 0.
-func (m *Machine) holdAgain(e *event, x *expectedPayment) holdSlot {
+func (m *Machine) holdAgain(e *event, x *expectedPayment, payer holdfast.Trait) holdSlot {
 	t := x.Transfer
 	if len(x.Recipient) == 0 || !m.allowsLateSale(e, x.Hold) { // after an erasure the tickets could not reach the buyer
 		return 0
 	}
-	return m.holdForLateSale(e, x.Hold, gateRequest{buyer: t.Buyer, traits: t.Traits}, t.Units, t.Types, t.Prices, &x.Quote)
+	return m.holdForLateSale(e, x.Hold, gateRequest{buyer: t.Buyer, traits: withCard(t.Traits, payer)}, t.Units, t.Types, t.Prices, &x.Quote)
 }
 
 // sellByTransfer turns a hold into an order. Its parts and the last payment are at least its price.

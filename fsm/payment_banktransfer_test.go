@@ -147,6 +147,60 @@ func TestUnconfirmedTransferKeepsTheOrdinaryTime(t *testing.T) {
 	equal(t, "emails", s.sentEmails(), "map[]")
 }
 
+func TestChoosingATransferLeavesTimeToConfirm(t *testing.T) {
+	s := newTransferSale(t)
+	rules := s.m.event(theEvent).rules
+	r := s.hold(1, 0)
+	start := s.m.state.wallMs
+	s.skipTo(start + int64(rules.HoldTTLMs) - 5000)
+	s.must(holdfast.OK, transferOf(r, 1))
+	s.skipTo(s.m.state.wallMs + int64(rules.PayWindowMs) - 5000)
+	equalAll(t, "near the end of the pay window", s.states(0), holdfast.Held)
+
+	s.must(holdfast.OK, &command.DecideBankTransfer{Hold: r.Hold}) // back to the checkout
+	s.must(holdfast.OK, transferOf(r, 1))
+	s.skipTo(start + int64(rules.HoldTTLMs+rules.ExtensionMs+rules.PayWindowMs) + holdfast.CommandValidityMax.Milliseconds())
+	equalAll(t, "after choosing it again", s.states(0), holdfast.Available)
+}
+
+func TestThePayersAccountCountsAsACard(t *testing.T) {
+	s := newTransferSale(t, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 1 })
+	tout := holdfast.Trait{7}
+	pay := func(order holdfast.OrderID, minor int64, payer holdfast.Trait) {
+		s.must(holdfast.OK, &command.RecordPayment{Order: order, AmountMinor: minor, EvenIfPaid: true, Payer: payer})
+	}
+	wantSold := func(what string, order holdfast.OrderID, want bool) {
+		t.Helper()
+		o := s.orderOf(order)
+		equal(t, what+" is sold", o.State == holdfast.OrderPaid, want)
+		for _, r := range o.Refunds {
+			equal(t, what+" goes back to a known account", r.HasAccount, true)
+		}
+	}
+	first := s.openTransfer(1, 0)
+	pay(first, 100, tout)
+	pay(first, 4900, holdfast.Trait{8})
+	wantSold("the first", first, true)
+
+	second := s.openTransfer(2, 1)
+	pay(second, 5000, tout)
+	wantSold("the second", second, false)
+
+	inParts := s.openTransfer(3, 2)
+	pay(inParts, 4900, tout)
+	pay(inParts, 100, holdfast.Trait{9})
+	wantSold("one in parts", inParts, false)
+
+	late := s.openTransfer(4, 3)
+	other := s.openTransfer(5, 4)
+	s.skipTo(noonOf(nextTuesday + 7))
+	pay(late, 5000, tout)
+	wantSold("a late one", late, false)
+	pay(other, 5000, holdfast.Trait{10})
+	wantSold("a late one from another account", other, true)
+	equal(t, "orders of the account", len(s.review(holdfast.Group{Kind: holdfast.Card, Trait: tout}).Members), 1)
+}
+
 func TestTransfersCannotHoardSeats(t *testing.T) {
 	s := newTransferSale(t, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 4 })
 	first := s.openTransfer(1, 0, 1)

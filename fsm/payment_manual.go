@@ -100,7 +100,8 @@ func (m *Machine) recordPayment(c *command.RecordPayment) holdfast.Outcome {
 // newManualPayment returns the payment that a command records while an amount is due.
 func newManualPayment(c *command.RecordPayment, due int64) orderPayment {
 	p := orderPayment{AmountMinor: cmp.Or(c.AmountMinor, due), Method: cmp.Or(c.Method, holdfast.ByBankTransfer),
-		Reference: newReference(c.Reference), BankEntry: c.BankEntry, BookedMs: c.BookedMs, IsReturnedRefund: c.IsReturnedRefund}
+		Reference: newReference(c.Reference), BankEntry: c.BankEntry, BookedMs: c.BookedMs, IsReturnedRefund: c.IsReturnedRefund,
+		HasPayer: !c.Payer.IsZero()}
 	p.SurplusMinor = max(p.AmountMinor-due, 0)
 	if c.IsReturnedRefund {
 		p.SurplusMinor = p.AmountMinor

@@ -29,6 +29,7 @@ type orderPayment struct {
 	IsExpected       bool
 	IsAtSale         bool
 	IsReturnedRefund bool
+	HasPayer         bool // staff know the account that it came from
 	Reference        reference
 }
 

@@ -416,6 +416,10 @@ func (s *state) refundViews(o *orderRecord) (views []holdfast.Refund) {
 		if r.Payer != r.Order {
 			v.Payer = s.orderID(r.Payer)
 		}
+		if v.State == holdfast.RefundIsDue && r.Method == holdfast.ByBankTransfer && r.Payment != 0 {
+			payer := s.orders.At(r.Payer)
+			v.HasAccount = s.paymentsFor(payer, new(s.detailsOf(payer)))[r.Payment-1].HasPayer
+		}
 		if v.State == holdfast.RefundHasFailed {
 			v.Effect = s.effects.At(r.Effect).ID
 			v.Code = string(s.effects.At(r.Effect).lastCode())

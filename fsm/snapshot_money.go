@@ -49,6 +49,7 @@ func (p *orderPayment) fields(c *wire.Codec) {
 	c.Fixed(15, p.Voucher.Order[:])
 	wire.Uint(c, 16, &p.Voucher.Number)
 	c.Fixed(17, p.VoucherUse[:])
+	c.Bool(21, &p.HasPayer)
 	if !p.Method.IsManual() && !p.isOfLink() && (!p.IsAtSale || p.Method != holdfast.External && p.Method != holdfast.ByVoucher) {
 		c.Fail("a payment by the method %d", p.Method)
 	}

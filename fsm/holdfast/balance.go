@@ -162,6 +162,8 @@ type Refund struct {
 	// Entry is the index in Order.Entries of the LedgerRefund that has granted it. It is 0 for money that goes back for
 	// another reason, such as the difference of an exchange.
 	Entry uint16 `cbor:",omitzero"`
+	// HasAccount is set while it is due, if a bank statement has named the account to which it goes back.
+	HasAccount bool `cbor:",omitzero"`
 	// Only a failed refund has these: the effect that RetryEffect takes, on the payer's event, and the reason.
 	Effect EffectID `cbor:",omitzero"`
 	Code   string   `cbor:",omitzero"` // the provider's error code, or CodeAccountDisconnected

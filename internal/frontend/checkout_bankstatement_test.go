@@ -2,6 +2,7 @@ package frontend_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,6 +31,14 @@ func TestAStatementPaysATransferFromTheCheckout(t *testing.T) {
 	}
 	if got, want := fmt.Sprint(due), "[500 "+payer+" 700 "+payer+"]"; got != want {
 		t.Errorf("the refunds are %s, want %s", got, want)
+	}
+	order := strings.Replace(b.hold.ID, "hold_", "ord_", 1)
+	b.Dashboard(order).WantText("Ann", payer)
+	const promise = "back to the account that you paid from"
+	b.browser.Get(b.Frontend, b.Link(order)).WantText(promise).WantNoText("contact them")
+	emails, _ := b.Settle()
+	if last := emails[len(emails)-1].Message.Text; !strings.Contains(last, promise) || strings.Contains(last, "contact them") {
+		t.Errorf("the last email reads\n%s", last)
 	}
 }
 

@@ -1,6 +1,7 @@
 package frontend_test
 
 import (
+	"html"
 	"net/url"
 	"regexp"
 	"slices"
@@ -122,13 +123,14 @@ func TestBankTransferFromCheckoutToTickets(t *testing.T) {
 	b.sendReminder()
 	b.nextEmail(holdfast.NotificationBankTransferReminder, reference, "you need do nothing more")
 
-	b.record(strings.ToLower(reference), 20_00)
+	b.Owner.Form(b.Frontend, list, list, url.Values{"reference": {strings.ToLower(reference)}, "amount": {"20,00"}, "due": {"6000"}})
 	b.nextEmail(holdfast.NotificationPaymentLink, "Please transfer the rest", "€40.00")
 	phone.Get(b.Frontend, path).WantText("€40.00").WantNoText("Pay online instead")
 	order := b.record(reference, 40_00).Order
 	b.nextEmail(holdfast.NotificationPaid, "Your tickets are ready")
-	phone.Get(b.Frontend, path).WantText("Paid. Thank you!")
-	b.browser.Get(b.Frontend, b.Link(order)).WantText("Your tickets", "QR code of the ticket").WantNoText("not paid")
+	phone.Get(b.Frontend, path).WantText("Paid. Thank you!").WantNoText("/o/")
+	tickets := html.UnescapeString(b.browser.Get(b.Frontend, path).Find(`href="(/o/[^"]*)">View my tickets`))
+	b.browser.Get(b.Frontend, tickets).WantText("Your tickets", "QR code of the ticket").WantNoText("not paid")
 	b.Dashboard(order).WantText("Bank transfer")
 	b.Owner.Get(b.Frontend, list+"?reference="+reference).WantText("Open the order")
 }

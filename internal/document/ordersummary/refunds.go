@@ -14,8 +14,9 @@ type RefundNote struct {
 }
 
 var (
-	paidOutText = locale.Message("The organizer has paid {amount} back to you.")
-	pendingText = locale.Message("We are refunding {amount} to your original payment method. That happens automatically.")
+	paidOutText  = locale.Message("The organizer has paid {amount} back to you.")
+	transferText = locale.Message("The organizer will transfer {amount} back to the account that you paid from.")
+	pendingText  = locale.Message("We are refunding {amount} to your original payment method. That happens automatically.")
 
 	refundTexts = map[holdfast.RefundState]string{
 		holdfast.RefundIsPaid:    locale.Message("We have refunded {amount}. It can take a few days for the refund to appear on your statement."),
@@ -36,8 +37,13 @@ func RefundNotes(refunds []holdfast.Refund, currency holdfast.Currency, l *local
 		if r.State == holdfast.RefundIsPaid && r.Method != holdfast.Online {
 			text = paidOutText
 		}
+		state := r.State
+		if r.HasAccount { // the buyer only has to wait
+			state = holdfast.RefundIsPending
+			text = transferText
+		}
 		if text != "" && sums[text] == 0 {
-			notes = append(notes, RefundNote{r.State, text})
+			notes = append(notes, RefundNote{state, text})
 		}
 		sums[text] += r.AmountMinor
 	}

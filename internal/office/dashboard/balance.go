@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
@@ -69,7 +70,7 @@ func (req *request) formAmount() (*int64, error) {
 	if text == "" {
 		return nil, nil
 	}
-	amount, err := holdfast.ParseMoney(text, req.Event.Spec.Currency)
+	amount, err := holdfast.ParseMoney(eventform.Decimal(text), req.Event.Spec.Currency)
 	if err != nil {
 		return nil, apierror.Invalid("amount", "%v; nothing was changed", err)
 	} else if amount.AmountMinor == 0 {

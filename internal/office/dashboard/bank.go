@@ -15,7 +15,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/bankstatement"
 	"github.com/holdfast-db/holdfast/internal/input/spreadsheet"
+	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
@@ -89,11 +91,34 @@ func decideBankEntry(req *request, caller organizer.Caller) error {
 		return req.savedUnless(err, "The entry is dismissed.")
 	}
 	orders := strings.FieldsFunc(req.PostFormValue("orders"), func(r rune) bool { return r == ';' || r == '\n' })
+	for i, text := range orders {
+		if name, amount, hasAmount := strings.Cut(text, "="); hasAmount {
+			orders[i] = name + "=" + eventform.Decimal(strings.TrimSpace(amount))
+		}
+	}
 	entry, err := organizer.AssignBankEntry.Call(req.Context(), caller, organizer.BankAssignment{BankEntryRef: ref, Orders: orders})
 	if err == nil && entry.Reason != "" {
 		return req.redirectTo(req.Settings(bankPath), notice{Text: entry.Explanation, Failed: true})
 	}
 	return req.savedUnless(err, "Booked. "+entry.Explanation)
+}
+
+// payersOf reads who has made the payments of a purchase that came with a bank statement, if the user may see statements.
+func (req *request) payersOf(payments []holdfast.PurchasePayment) (all []pagedata.Payer, _ error) {
+	isRead := map[holdfast.OrderID]bool{}
+	for _, p := range payments {
+		if p.BankEntry == (holdfast.BankEntryID{}) || isRead[p.Order] || !req.Sells() {
+			continue
+		}
+		isRead[p.Order] = true
+		payers, err := pagedata.Payers.Call(req.Context(), req.caller(),
+			organizer.OrderRef{Event: p.Order.Event().String(), Order: p.Order.String()})
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, payers...)
+	}
+	return all, nil
 }
 
 // FitsBy says in words why an order is suggested.

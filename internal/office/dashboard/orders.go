@@ -90,11 +90,14 @@ func (d *Dashboard) orderPage(req *request) error {
 		CanEdit, CanResolveRefund bool
 		History                   []organizer.HistoryEntry
 		Notes                     notesView
+		Payers                    []pagedata.Payer
 	}{CanEdit: req.hasRole(orderEditors), CanResolveRefund: req.hasRole(refundManagers)}
 	var history organizer.History
 	err = parallel.Do(
 		func() (err error) {
-			page.purchaseView, err = req.purchase()
+			if page.purchaseView, err = req.purchase(); err == nil {
+				page.Payers, err = req.payersOf(page.Purchase.Payments())
+			}
 			return err
 		},
 		into(&history, req, organizer.GetOrderHistory, organizer.OrderRef{Event: req.Event.Name, Order: id.String()}),

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/organization"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/traits"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
@@ -63,6 +64,7 @@ func (b *bankCall) encryptPayers(entries []organization.BankEntry, payers payers
 type bankStep struct {
 	entry *organization.BankEntry
 	part  organization.BankPart
+	payer holdfast.Trait // zero if the IBAN is not known, as when another call has decided the entry
 	err   error
 }
 
@@ -75,6 +77,9 @@ func (b *bankCall) bookDecided(entries []organization.BankEntry, payers payersBy
 		for _, part := range entries[i].Parts {
 			if entries[i].State == organization.BankEntryDecided {
 				step := &bankStep{entry: &entries[i], part: part}
+				if iban := payers[entries[i].ID].IBAN; iban != "" && entries[i].Kind == organization.BankPayment {
+					step.payer = traits.Hasher(b.Vault.AccountKey).BankAccount(iban)
+				}
 				stepsOfEntry[i] = append(stepsOfEntry[i], step)
 				stepsOfOrder[part.Order] = append(stepsOfOrder[part.Order], step)
 			}
@@ -101,7 +106,7 @@ func (b *bankCall) bookSteps(steps []*bankStep) error {
 	var postponed error
 	for _, step := range steps {
 		if step.err = postponed; step.err == nil {
-			step.err = b.bookPart(step.entry, step.part)
+			step.err = b.bookPart(step.entry, step.part, step.payer)
 		}
 		if _, isRefusal := errors.AsType[*holdfast.Refusal](step.err); step.err != nil && !isRefusal {
 			return step.err
@@ -144,7 +149,7 @@ func (b *bankCall) finishEntry(e *organization.BankEntry, steps []*bankStep, pay
 	return true
 }
 
-func (b *bankCall) bookPart(e *organization.BankEntry, part organization.BankPart) error {
+func (b *bankCall) bookPart(e *organization.BankEntry, part organization.BankPart, payer holdfast.Trait) error {
 	switch e.Kind {
 	case organization.BankPayout:
 		return b.markPaidOut(holdfast.RefundID{Order: part.Order, Number: part.Refund}, "")
@@ -156,7 +161,7 @@ func (b *bankCall) bookPart(e *organization.BankEntry, part organization.BankPar
 		return err
 	}
 	return b.sendAbout(part.Order, &command.RecordPayment{Order: part.Order, AmountMinor: part.AmountMinor, EvenIfPaid: true,
-		BankEntry: e.ID, BookedMs: e.BookedMs, IsReturnedRefund: e.Kind == organization.BankReturnedRefund})
+		BankEntry: e.ID, BookedMs: e.BookedMs, IsReturnedRefund: e.Kind == organization.BankReturnedRefund, Payer: payer})
 }
 
 func (b *bankCall) sendAbout(order holdfast.OrderID, cmd command.Command) error {

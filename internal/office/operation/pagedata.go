@@ -42,6 +42,7 @@ func init() {
 		return pagedata.LinkedOrder{Order: o, Page: c.pageOfOrder(&o.Order)}, err
 	})
 	handle(pagedata.Basket, readBasket)
+	handle(pagedata.Payers, readPayers)
 	handle(pagedata.File, func(c *Call, _ *organizer.EventRef) (out pagedata.VersionedFile, err error) {
 		out.File, out.Version, err = eventplan.Export(c, c.DataClient, c.Event)
 		return out, err

@@ -37,6 +37,8 @@ var (
 	Order = define[organizer.OrderRef, LinkedOrder]("order", organizer.OrderReaders)
 	// Purchase reads the purchase of an order.
 	Purchase = define[organizer.OrderRef, OpenedPurchase]("purchase", organizer.OrderReaders)
+	// Payers reads who has made those payments of an order that came with a bank statement.
+	Payers = define[organizer.OrderRef, []Payer]("payers", organizer.SeatManagers)
 	// Basket reads an open hold of the box office. It is zero if there is none, or if that has ended or is sold.
 	Basket = define[BasketRequest, holdfast.Hold]("basket", organizer.SeatManagers)
 	// File reads the file of an event, or of its show, as organizer.ExportEvent would write it.
@@ -46,6 +48,12 @@ var (
 	// NameTaken reports whether a new event cannot have a name.
 	NameTaken = define[NameRequest, bool]("nameTaken", organizer.Owners)
 )
+
+// Payer is the other party of a bank entry.
+type Payer struct {
+	Entry      holdfast.BankEntryID
+	Name, IBAN string
+}
 
 // OwnEvent is an event of an organization for which the caller works.
 type OwnEvent struct {

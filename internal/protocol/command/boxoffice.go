@@ -94,6 +94,8 @@ type RecordPayment struct {
 	BookedMs  int64                `cbor:"8,keyasint,omitzero"` // see holdfast.OrderPayment.BookedOn
 	// IsReturnedRefund says that the money is a refund that has come back. It pays no invoice.
 	IsReturnedRefund bool `cbor:"9,keyasint,omitzero"`
+	// Payer stands for the IBAN that the money came from, if that is known. For a buyer's bank transfer it counts as a holdfast.Card.
+	Payer holdfast.Trait `cbor:"10,keyasint,omitzero" audit:"-"`
 }
 
 var _ = declare[RecordPayment](86, "record_payment", owners|role.BoxOffice, audited|keyed)

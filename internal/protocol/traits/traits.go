@@ -65,6 +65,14 @@ func (h Hasher) Network(show holdfast.EventID, from netip.Addr) holdfast.Trait {
 // the event.
 func (h Hasher) Card(fingerprint string) holdfast.Trait { return h.hash(0, holdfast.Card, fingerprint) }
 
+// BankAccount returns the trait of a payer's IBAN, which counts as a card. It is zero for "".
+func (h Hasher) BankAccount(iban string) holdfast.Trait {
+	if iban == "" {
+		return holdfast.Trait{}
+	}
+	return h.Card("IBAN " + strings.ToUpper(strings.ReplaceAll(iban, " ", "")))
+}
+
 // OwnDomain returns the registered domain of an address, such as example.co.uk for ann@a.example.co.uk. It returns "" for a
 // public email provider, whose users have nothing in common.
 func OwnDomain(address email.Address) string {

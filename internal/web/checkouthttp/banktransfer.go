@@ -47,12 +47,17 @@ func (s *Service) openTransferPage(p *server.PageRequest, h holdfast.Hold) error
 	return s.writeTransfer(p, &link, h)
 }
 
-// writeTransfer renders a transfer in any state. h counts only while it is open.
+// writeTransfer renders a transfer in any state. h counts only while it is open or paid.
 func (s *Service) writeTransfer(p *server.PageRequest, link *holdfast.PaymentLink, h holdfast.Hold) error {
 	t := link.Transfer
 	v := page.BankTransferView{Event: present.EventHead(p), State: link.State.String(), Action: checkoutPath(p.Request),
 		IsTest: p.Event.Spec().PaymentRules.Mode == holdfast.ModeTest, HasRefund: t.HasOrder, Total: link.Amount}
 	switch {
+	case link.State == holdfast.PaymentLinkPaid:
+		// Buyers forward this page's link to whoever pays, so it alone does not give the tickets.
+		if own, err := s.cfg.Shop.HoldRef(p.Request, link.Hold); err == nil && own.Buyer == h.Buyer {
+			v.OrderPath = s.cfg.Secret.OrderPath(p.Event.Ref.ID, link.Hold.Order(), 0)
+		}
 	case link.State != holdfast.PaymentLinkOpen:
 	case t.Confirmed:
 		pay := ordersummary.InstructionsFor(link)

@@ -432,6 +432,7 @@ type BankTransferView struct {
 	Total, Due                     holdfast.Money
 	QR                             []byte // an SVG document, or nil
 	CardPath                       string // where the buyer can pay online instead; may be empty
+	OrderPath                      string // the page with the tickets; only for the buyer's own browser
 }
 
 // ExpiredView tells a buyer that their time has run out: /e/EVENT/time.
