@@ -58,6 +58,7 @@
 //	purchase   what the orders of a sale and its exchanges share: the buyer, the funds, the pending change
 //	refund     what a refund gives back, and its record
 //	ticket     status, transfers, resale, check-in
+//	voucher    gift vouchers and credit: their shop, balances and liability, and paying with them
 //	read       the answer to each query, and the indexes that only queries use
 //	snapshot   writing and loading snapshots
 //	check      the invariants

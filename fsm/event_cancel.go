@@ -31,6 +31,8 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 	switch {
 	case len(dates) == 0:
 		return holdfast.OK
+	case e.spec.Vouchers.Enabled:
+		return e.refuse(c, conflict("status", "a voucher shop cannot be cancelled, because its vouchers stay valid: pause its sale"))
 	case e.spec.Status == eventspec.StatusDraft:
 		return e.refuse(c, conflict("status", "the event is a draft that buyers have not seen: delete it instead"))
 	case c.AllDates && e.spec.IsOver(m.state.wallMs):

@@ -169,7 +169,7 @@ func (m *Machine) showCanBeOffloaded(e *event) bool {
 // isFinished reports whether the event sells nothing more. An event without a date is finished once its sale is closed,
 // and so is the placeholder of a deleted draft.
 func (e *event) isFinished() bool {
-	return e.saleState == holdfast.SaleClosed &&
+	return e.saleState == holdfast.SaleClosed && !e.spec.Vouchers.Enabled &&
 		(e.Life.Over || e.endMs() == 0 || e.spec.Status == eventspec.StatusCancelled)
 }
 

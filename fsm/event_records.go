@@ -29,6 +29,8 @@ type topicRecords struct {
 	Expected []*expectedPayment `cbor:"15,keyasint,omitempty"` // oldest first; see updateExpected
 
 	VoucherUses []*voucherUse `cbor:"40,keyasint,omitempty"` // sorted by hold, and then oldest first
+	// NextReminderMs is the earliest orderDetails.reminderMs in a voucher shop; 0: none.
+	NextReminderMs int64 `cbor:"45,keyasint,omitzero"`
 
 	AllocationPeaks []allocationPeak     `cbor:"16,keyasint,omitempty"`
 	Deductions      []holdfast.Deduction `cbor:"17,keyasint,omitempty"` // in the order in which they were entered

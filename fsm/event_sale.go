@@ -16,6 +16,8 @@ func (m *Machine) setSale(c *command.SetSale) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
+	case e.spec.Vouchers.Enabled && c.State == holdfast.SaleClosed: // it could never open again
+		return holdfast.VoucherShopStaysOpen
 	case e.Life.Over && c.State == holdfast.SaleClosed:
 		e.Life.SaleAtEnd = holdfast.SaleClosed // so that a postponement does not reopen it
 		return holdfast.OK

@@ -308,6 +308,9 @@ func (m *Machine) checkLocked(e *event, u *update) *explanation {
 	_, queue := u.next.RulesIn(e.phaseIndex)
 	old := &e.spec.PaymentRules
 	next := &u.next.PaymentRules
+	if r := checkVoucherUpdate(e, &u.next); r != nil {
+		return r
+	}
 	isInQueue := e.queue != nil || m.state.roomOf(e) != e && e.spec.Status != eventspec.StatusDraft
 	switch {
 	case isInQueue && !queue.SameDrawSettings(&e.queueSpec):

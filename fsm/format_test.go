@@ -25,7 +25,8 @@ func releasedSnapshot(t testing.TB) []byte {
 // withoutLaterFields removes the fields that answers have gained since v0.1.0, if they are zero.
 var withoutLaterFields = strings.NewReplacer(
 	" HasAccount:false", "",
-	" Vouchers:{Enabled:false}", "", " Voucher:"+holdfast.TicketID{}.String()+" VoucherUse:"+fmt.Sprint(holdfast.VoucherUseID{}), "",
+	" Vouchers:{Enabled:false ValidMonths:0}", "", " Voucher:<nil>", "",
+	" Voucher:"+holdfast.TicketID{}.String()+" VoucherUse:"+fmt.Sprint(holdfast.VoucherUseID{}), "",
 	" Payment:0 IsSurplus:false", "", " Vouchers:[]", "", " ChoiceUntil:"+time.Time{}.String(), "",
 	" Card:"+fmt.Sprint(holdfast.Trait{})+" Subject:", " Subject:",
 	" SurplusMinor:0 IsReturnedRefund:false BankEntry:"+fmt.Sprint(holdfast.BankEntryID{})+" BookedOn:"+time.Time{}.String(), "",

@@ -13,6 +13,7 @@ func (m *Machine) applySchedule(e *event) {
 	m.applyEnd(e)
 	m.applyPhase(e)
 	m.advanceBallots(e)
+	m.remindOfVouchers(e)
 	if e.spec.Status == eventspec.StatusDraft {
 		return
 	}
@@ -55,6 +56,7 @@ func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {
 	if !e.Life.Over {
 		consider(e.endMs())
 	}
+	consider(e.NextReminderMs)
 	consider(e.spec.NextChangeMs(nowMs))
 	return earliestMs
 }

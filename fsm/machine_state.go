@@ -280,6 +280,11 @@ type orderDetails struct {
 	Charges  container.Chain[voucherCharge] // of its tickets, if they are vouchers
 
 	Promo holdfast.PromoCode // hash of the promotion code, or zero
+
+	// Only the orders of a voucher shop have these. ExpiresMs is on the wall clock; 0: never.
+	ExpiresMs    int64
+	WasReminded  bool // of that, or needed no reminder
+	IsCardExempt bool // see command.ChangeVoucher
 }
 
 // ref returns the provider's id of the order's payment, or the reference of its invoice.

@@ -83,6 +83,9 @@ func (m *Machine) findOrderToChange(e *event, c *command.OrderChange, byStaff bo
 
 // checkExchange returns OK if the order can take another change, and can give up these tickets in it.
 func (s *state) checkExchange(o *orderRecord, tickets ticketSet) holdfast.Outcome {
+	if s.eventOf(o).spec.Vouchers.Enabled {
+		return holdfast.ChangeNotAllowed
+	}
 	details := s.detailsOf(o)
 	// An order that gives its money away must never return to unpaid.
 	isUnsettled := o.State == holdfast.OrderCapturing || o.State == holdfast.OrderUnpaid || s.invoiceDue(o, &details) > 0

@@ -88,6 +88,9 @@ func (m *Machine) deliverImportedOrder(order orderSlot, email bool) {
 
 // checkImportGate says whether a date gives out seats to an import. Its sale may be closed or paused, as is wise meanwhile.
 func (m *Machine) checkImportGate(e *event) holdfast.Outcome {
+	if e.spec.Vouchers.Enabled {
+		return holdfast.ChangeNotAllowed
+	}
 	if e.spec.Status == eventspec.StatusDraft {
 		return holdfast.EventNotOpen
 	}

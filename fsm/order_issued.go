@@ -132,7 +132,11 @@ func (l *letterhead) nameOf(key lineKey) (name string) {
 func (s *state) lineViews(o *orderRecord, entry *entryRecord) (views []holdfast.ReceiptLine) {
 	sold := s.eventOf(o).letterheadFor(o.Receipt)
 	for _, line := range s.receiptLines.Values(entry.Issued.Lines) {
-		views = append(views, holdfast.ReceiptLine{Kind: line.Kind, Name: sold.nameOf(line.lineKey), Count: int(line.Count),
+		name := sold.nameOf(line.lineKey)
+		if o.Kind == holdfast.SoldAsCredit && line.Kind == holdfast.PartTicket { // its tier is that of any amount
+			name = holdfast.CreditName
+		}
+		views = append(views, holdfast.ReceiptLine{Kind: line.Kind, Name: name, Count: int(line.Count),
 			Taxed: holdfast.Taxed{TaxBps: line.TaxBps, GrossMinor: line.GrossMinor, TaxMinor: line.TaxMinor}})
 	}
 	return views

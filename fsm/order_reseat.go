@@ -18,6 +18,8 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return outcome
+	case e.spec.Vouchers.Enabled:
+		return holdfast.ChangeNotAllowed
 	case e.isCalledOff():
 		return holdfast.EventClosed
 	case !e.validSeats(c.From) || !e.validSeats(c.To):

@@ -57,7 +57,7 @@ func (o *orderRecord) tenderAtSale() holdfast.Tender {
 		return holdfast.TenderInvoice
 	case holdfast.SoldByExchange:
 		return holdfast.TenderExchange
-	case holdfast.SoldByVoucher:
+	case holdfast.SoldByVoucher, holdfast.SoldAsCredit:
 		return holdfast.TenderVoucher
 	}
 	return holdfast.TenderOnline

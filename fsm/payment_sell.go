@@ -284,6 +284,9 @@ func (m *Machine) makeOrder(
 	if details.Quote.TotalMinor > 0 {
 		o.Receipt = m.state.nextReceipt(e)
 	}
+	if e.spec.Vouchers.Enabled {
+		m.fixVoucherExpiry(e, &details)
+	}
 	m.state.setDetails(&o, &details, h.Amount)
 
 	m.unlinkHold(slot)

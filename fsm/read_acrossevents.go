@@ -195,11 +195,13 @@ type eventFacts struct {
 	currency holdfast.Currency
 	test     bool
 	orders   int
+	vouchers bool // not stored, because a voucher shop is never offloaded
 }
 
 func (e *event) facts() eventFacts {
 	return eventFacts{show: e.spec.ShowKey(), name: e.spec.Name, timeZone: e.spec.TimeZone.Name,
-		currency: e.spec.Currency, test: e.spec.PaymentRules.Mode == holdfast.ModeTest, orders: len(e.orders)}
+		currency: e.spec.Currency, test: e.spec.PaymentRules.Mode == holdfast.ModeTest, orders: len(e.orders),
+		vouchers: e.spec.Vouchers.Enabled}
 }
 
 // indexedEvent is what a coldDate keeps for the index across events.

@@ -57,6 +57,7 @@ type Booking struct {
 	Show          string
 	Currency      holdfast.Currency
 	EventTimeZone string // the one that the event has now
+	ForVouchers   bool   // its money is a liability, and no revenue
 }
 
 // Bookings returns what the events of an organization have booked from fromMs until before untilMs, which must be full
@@ -80,7 +81,7 @@ func Bookings[A any](sv *StateView, c *query.Call, organization string, fromMs, 
 					sum.TimeZone = facts.timeZone
 					sum.Test = facts.test
 				}
-				if !yield(Booking{sum, facts.show.Name, facts.currency, facts.timeZone}) {
+				if !yield(Booking{sum, facts.show.Name, facts.currency, facts.timeZone, facts.vouchers}) {
 					return
 				}
 			}

@@ -320,6 +320,7 @@ var viewAnswers = query.Table(
 		return sv.Progress(c.Event), nil
 	}),
 
+	query.Answer(query.VoucherTotals, answerVoucherTotals),
 	query.Answer(query.Statement, func(sv *StateView, c *query.Call, _ query.None) (view.Statement, error) {
 		return sv.statement(c.Event, c.Pause), nil
 	}),

@@ -61,7 +61,10 @@ func (s *state) planRefund(ending refundLines, amount int64, keepFees bool) refu
 
 	var kept taxedSums
 	plan.owed = max(amount, 0)
-	switch {
+	switch used := min(s.usedOfVouchers(o, ending.tickets), value); {
+	case used > 0 && amount == 0:
+		kept = lines.taxed.part(used, &before.quote, feesFirst)
+		plan.owed = value - used
 	case amount >= value && amount != 0:
 		excess := amount - value
 		after.takeRemaining(excess - after.takeKept(excess))

@@ -75,6 +75,9 @@ func (m *Machine) checkRefund(c *command.Refund) (plans refundPlans, _ holdfast.
 		if outcome := s.checkMayRefund(o, c); outcome != holdfast.OK {
 			return nil, outcome
 		}
+		if outcome := s.checkVoucherRefund(&plan, c); outcome != holdfast.OK {
+			return nil, outcome
+		}
 		isGoodwill := amount != 0 && plan.tickets.isEmpty() && !plan.entry.OrderFee
 		if isGoodwill && s.isLedgerFull(o) {
 			return nil, holdfast.LedgerFull

@@ -135,6 +135,9 @@ func (s *state) detailsFields(d *orderDetails, c *wire.Codec) {
 	wire.Int(c, 17, &d.UnassignedMinor)
 	container.ChainField(c, 18, &s.orderPayments, &d.Payments, (*orderPayment).fields)
 	container.ChainField(c, 19, &s.voucherCharges, &d.Charges, (*voucherCharge).fields)
+	wire.Int(c, 25, &d.ExpiresMs)
+	c.Bool(26, &d.WasReminded)
+	c.Bool(27, &d.IsCardExempt)
 }
 
 func (s *state) entryFields(x *entryRecord, c *wire.Codec) {

@@ -236,6 +236,7 @@ func (s *state) ticketStatus(o *orderRecord, details *orderDetails, index int) h
 		return holdfast.TicketDisputed
 	case o.State != holdfast.OrderPaid && o.State != holdfast.OrderCapturing,
 		o.Kind == holdfast.SoldByTransfer && s.invoiceDue(o, details) > 0, // its payment was reversed
+		s.isVoucherUnpaid(o, details),
 		o.Kind == holdfast.SoldElsewhere && s.externalOf(o, index).Import.State == holdfast.ImportSuspended:
 		return holdfast.TicketUnpaid
 	}
@@ -284,6 +285,9 @@ func (s *state) ticketView(o *orderRecord, details *orderDetails, index int, t *
 	v.Ended = details.endedTickets().has(index)
 	s.events[s.holds.At(o.Hold).Event].addScansToView(t, &v, s.wallMs)
 	s.addHolderToView(details, index, &v)
+	if s.eventOf(o).spec.Vouchers.Enabled {
+		v.Voucher = new(s.voucherBalance(details, index, t))
+	}
 	if len(s.eventOf(o).External) > 0 {
 		r := s.externalOf(o, index)
 		v.Import = r.Import

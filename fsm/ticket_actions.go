@@ -62,7 +62,8 @@ func (s *state) addActionsToView(order orderSlot, details *orderDetails, v *hold
 		allow(holdfast.MayExchange, isExchangeable && e.spec.Exchanges.IsOpen(e.spec, s.wallMs) &&
 			s.hasChangeHoldsLeft(o))
 		allow(holdfast.StaffMayExchange, isExchangeable)
-		allow(holdfast.StaffMayReseat, open.without(details.ForResale).has(index) && !t.AddOn && !e.isCalledOff())
+		allow(holdfast.StaffMayReseat, open.without(details.ForResale).has(index) && !t.AddOn && !e.isCalledOff() &&
+			!e.spec.Vouchers.Enabled)
 		allow(holdfast.StaffMayRefund, open.has(index) && !refundsWait)
 	}
 	v.MayBuyAddOns = hasValidTicket && slices.ContainsFunc(e.spec.Tiers, func(t eventspec.Tier) bool { return t.AddOn }) &&

@@ -174,6 +174,9 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
+	if e.spec.Vouchers.Enabled {
+		return holdfast.TicketNotValid
+	}
 	if slot := m.findScan(e, c.Scan); slot != 0 {
 		return e.repeatScan(slot, c)
 	}
@@ -369,6 +372,9 @@ func (s *state) scanView(e *event, slot scanSlot) (v holdfast.Scan, surplus bool
 func (sv *StateView) DoorList(id holdfast.EventID) iter.Seq[holdfast.DoorTicket] {
 	return func(yield func(holdfast.DoorTicket) bool) {
 		s := &sv.state
+		if sv.event(id).spec.Vouchers.Enabled {
+			return
+		}
 		for _, o := range s.ordersOf(sv.event(id)) {
 			details := s.detailsOf(o)
 			for index, t := range s.ticketsOf(o) {

@@ -253,6 +253,9 @@ func (m *Machine) setPoolAside(e *event) {
 
 // addToCodePool adds the codes that are new to the show, and gives them first to the tickets that wait for one.
 func (m *Machine) addToCodePool(e *event, c *command.AddToCodePool) holdfast.Outcome {
+	if e.spec.Vouchers.Enabled {
+		return holdfast.ChangeNotAllowed
+	}
 	s := &m.state
 	var fresh []string
 	isListed := map[string]bool{}

@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -48,22 +49,49 @@ func (m *Machine) findVoucher(shop holdfast.EventID, id holdfast.TicketID) order
 	return order
 }
 
+// chargesOf returns the charges of an order's voucher with this index, oldest first.
+func (s *state) chargesOf(details *orderDetails, index int) []voucherCharge {
+	return slices.DeleteFunc(s.voucherCharges.Values(details.Charges), func(x voucherCharge) bool { return int(x.Ticket) != index+1 })
+}
+
+// voucherBalance returns what is left of an order's voucher t, which has this index, whatever its status.
+func (s *state) voucherBalance(details *orderDetails, index int, t *ticketRecord) holdfast.VoucherBalance {
+	b := holdfast.VoucherBalance{ValidUntil: eventspec.LastVoucherDay(details.ExpiresMs), IsExpired: isDue(details.ExpiresMs, s.wallMs)}
+	unchargedMinor := t.PriceMinor
+	for _, x := range s.chargesOf(details, index) {
+		unchargedMinor -= x.AmountMinor
+		if !x.IsSettled {
+			b.ReservedMinor += x.AmountMinor
+		}
+	}
+	if !b.IsExpired && !details.endedTickets().has(index) {
+		b.BalanceMinor = max(unchargedMinor, 0) + b.ReservedMinor
+	}
+	return b
+}
+
+// isVoucherUnpaid reports whether an order has vouchers whose money is due, or has been refunded in part at the provider.
+// Unlike a ticket, a voucher waits for its money: what it has bought could not be taken back.
+func (s *state) isVoucherUnpaid(o *orderRecord, details *orderDetails) bool {
+	return s.eventOf(o).spec.Vouchers.Enabled && (details.UnassignedMinor > 0 || s.invoiceDue(o, details) > 0)
+}
+
 func (s *state) voucherView(o *orderRecord, number holdfast.TicketNumber) holdfast.Voucher {
 	e := s.eventOf(o)
 	details := s.detailsOf(o)
 	index := int(number) - 1
 	v := holdfast.Voucher{ID: holdfast.TicketID{Order: s.idOf(o), Number: number}, Currency: e.spec.Currency,
-		Mode: e.paymentRules.Mode, ValueMinor: s.tickets.At(s.ticketSlot(o, index)).PriceMinor, Card: s.traitsOf(o)[holdfast.Card]}
-	// Unlike a ticket, a voucher waits for its money: what it has bought could not be taken back.
-	isPaid := o.State == holdfast.OrderPaid && s.invoiceDue(o, &details) == 0
-	v.IsUsable = isPaid && s.ticketStatus(o, &details, index) == holdfast.TicketValid
+		Mode: e.paymentRules.Mode, ValueMinor: s.tickets.At(s.ticketSlot(o, index)).PriceMinor}
+	if !details.IsCardExempt {
+		v.Card = s.traitsOf(o)[holdfast.Card]
+	}
+	isCaptured := o.State == holdfast.OrderPaid
+	v.IsUsable = isCaptured && s.ticketStatus(o, &details, index) == holdfast.TicketValid && !isDue(details.ExpiresMs, s.wallMs)
 	v.BalanceMinor = v.ValueMinor
-	for _, x := range s.voucherCharges.Values(details.Charges) {
-		if x.Ticket == number {
-			v.BalanceMinor -= x.AmountMinor
-			v.Charges = append(v.Charges, holdfast.VoucherCharge{Use: x.Use, Hold: x.Pays, AmountMinor: x.AmountMinor,
-				IsSettled: x.IsSettled, At: holdfast.WallTime(x.AtMs)})
-		}
+	for _, x := range s.chargesOf(&details, index) {
+		v.BalanceMinor -= x.AmountMinor
+		v.Charges = append(v.Charges, holdfast.VoucherCharge{Use: x.Use, Hold: x.Pays, AmountMinor: x.AmountMinor,
+			IsSettled: x.IsSettled, At: holdfast.WallTime(x.AtMs)})
 	}
 	return v
 }
@@ -109,5 +137,10 @@ func answerVoucher(m *Machine, c *query.Call, q query.VoucherRequest) (holdfast.
 	if order == 0 {
 		return holdfast.Voucher{}, query.NotFound("voucher", q.Voucher)
 	}
-	return m.state.voucherView(m.state.orders.At(order), q.Voucher.Number), nil
+	s := &m.state
+	o := s.orders.At(order)
+	index := int(q.Voucher.Number) - 1
+	v := s.voucherView(o, q.Voucher.Number)
+	v.Movements = s.voucherMovements(o, new(s.detailsOf(o)), index, s.tickets.At(s.ticketSlot(o, index)))
+	return v, nil
 }

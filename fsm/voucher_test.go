@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -119,8 +118,8 @@ func TestAVoucherIsReleasedWithItsHold(t *testing.T) {
 }
 
 func TestABalanceIsReservedOnlyOnce(t *testing.T) {
-	s := newCheckout(t, func(spec *eventspec.Spec) { spec.Vouchers.Enabled = true })
-	order := s.capturingOrder("pi", 0)
+	s := newVoucherShop(t, 0)
+	order := s.capturingVouchers(1)
 	charge := func(want holdfast.Outcome, use byte, minor int64, settle bool) {
 		t.Helper()
 		s.must(want, &command.ChargeVoucher{Order: order, Ticket: 1, Use: holdfast.VoucherUseID{use}, AmountMinor: minor, Settle: settle})
@@ -139,7 +138,8 @@ func TestABalanceIsReservedOnlyOnce(t *testing.T) {
 	equal(t, "error", err, nil)
 	equal(t, "balance", v.BalanceMinor, 1)
 
-	s.must(holdfast.VoucherNotAccepted, voucherStep(s.hold(1, 1).Hold, 9, command.VoucherNote, 1))
+	another := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: someVouchers(1)})
+	s.must(holdfast.VoucherNotAccepted, voucherStep(another.Hold, 9, command.VoucherNote, 1))
 	s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: holdfast.DisputeOpened, Amount: eur(5000)})
 	charge(holdfast.VoucherUnusable, 4, 1, false)
 }

@@ -65,10 +65,15 @@ func (r *reading) ledger(c *query.Call, q query.PeriodRequest) (query.Part[query
 		shows[b.Event] = b.Show
 		if b.SalesMinor != 0 || b.CreditsMinor != 0 || b.TaxMinor != 0 || b.ReclassifiedMinor != 0 {
 			gross := b.SalesMinor + b.CreditsMinor
-			l.Totals.Add(view.LedgerTotal{Month: month, Test: b.Test, Currency: b.Currency, By: b.By.String(),
-				TaxBps: b.TaxBps, SalesMinor: b.SalesMinor, CreditsMinor: b.CreditsMinor, NetMinor: gross - b.TaxMinor,
-				TaxMinor: b.TaxMinor, GrossMinor: gross, ReclassifiedMinor: b.ReclassifiedMinor,
-				BalanceMinor: gross + b.ReclassifiedMinor})
+			total := view.LedgerTotal{Month: month, Test: b.Test, Currency: b.Currency, By: b.By.String(), TaxBps: b.TaxBps,
+				ReclassifiedMinor: b.ReclassifiedMinor, BalanceMinor: gross + b.ReclassifiedMinor}
+			if b.ForVouchers {
+				total.VouchersMinor = gross
+			} else {
+				total.AddAmounts(view.LedgerTotal{SalesMinor: b.SalesMinor, CreditsMinor: b.CreditsMinor, NetMinor: gross - b.TaxMinor,
+					TaxMinor: b.TaxMinor, GrossMinor: gross})
+			}
+			l.Totals.Add(total)
 		}
 	})
 	part.Answer.WallMs = wallMs
@@ -99,7 +104,7 @@ func (r *reading) dailySales(c *query.Call, q query.DaysRequest) (query.Part[vie
 	return addUpDays(r, c, q, asInLedger, func(totals *view.DayTotals, b *fsm.Booking, day string) {
 		total := view.DayTotal{Orders: int(b.Orders), Tickets: int(b.Tickets), TicketsBack: int(b.TicketsBack),
 			SalesMinor: b.SalesMinor, CreditsMinor: b.CreditsMinor, GrossMinor: b.SalesMinor + b.CreditsMinor}
-		if total != (view.DayTotal{}) {
+		if total != (view.DayTotal{}) && !b.ForVouchers {
 			total.Day = day
 			total.Test = b.Test
 			total.Currency = b.Currency

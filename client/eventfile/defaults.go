@@ -56,13 +56,14 @@ func (f *reader) readSkipDefaults(listed []string) (skipped []string) {
 // the file changes, or a date of its show; nil for a new one. Such an event keeps the part as it has it, so that
 // applying a file again changes nothing, whatever has become of the defaults.
 //
-// Only events with a checkout have tax and fees. Fees with amounts in another currency are left out, and otherCurrency
+// Only events with a checkout have tax and fees, and no voucher shop does. Fees with amounts in another currency are left out, and otherCurrency
 // reports that. The result is not validated again.
 func (f *File) FillDefaults(defaults, existing *eventspec.Spec) (otherCurrency bool) {
 	for _, part := range defaultParts {
 		ofCheckout := part.name == DefaultTax || part.name == DefaultFees
 		isOpen := !part.isSet(&f.Spec) && !slices.Contains(f.SkipDefaults, part.name)
-		if !isOpen || !part.isSet(defaults) || ofCheckout && !f.Spec.PaymentRules.Enabled() {
+		hasCharges := f.Spec.PaymentRules.Enabled() && !f.Spec.Vouchers.Enabled
+		if !isOpen || !part.isSet(defaults) || ofCheckout && !hasCharges {
 			continue
 		}
 		from := defaults

@@ -72,6 +72,9 @@ type Event struct {
 	Resale *Resale `yaml:"resale,omitempty"`
 	// Exchanges and upgrades on the order's page.
 	Exchanges *Exchanges `yaml:"exchanges,omitempty"`
+	// Makes the event a [voucher shop](../organizers/vouchers.md). It has no date, fees, tax, promo codes, waiting room, phases, seats,
+	// transfers, resale or exchanges.
+	Vouchers *Vouchers `yaml:"vouchers,omitempty"`
 	// Puts a name on each ticket, which the door's scanner shows for an ID check. Only staff can change it. Such tickets cannot
 	// be transferred, and resale is on.
 	Personalized bool `yaml:"personalized,omitempty"`
@@ -136,6 +139,7 @@ func (f *Event) links(spec any) []link {
 		{&f.Transfers, &s.Transfers},
 		{&f.Resale, &s.Resale},
 		{&f.Exchanges, &s.Exchanges},
+		{&f.Vouchers, &s.Vouchers},
 		{&f.Personalized, &s.Personalized},
 		{&f.TicketCodes, s},
 		{&f.PriceTypes, &s.Prices.Types},

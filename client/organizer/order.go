@@ -147,6 +147,16 @@ type Ticket struct {
 	Actions []string `json:"actions"`
 	// Days has the names of the days on each of which it enters, if the event lists days.
 	Days []string `json:"days,omitempty"`
+	// Voucher is set if it is a gift voucher or credit. It then admits nobody.
+	Voucher *VoucherBalance `json:"voucher,omitempty"`
+}
+
+// VoucherBalance is what is left of a voucher.
+type VoucherBalance struct {
+	ValueMinor    int64  `json:"value_minor"`
+	BalanceMinor  int64  `json:"balance_minor"`         // 0 once it is refunded or has expired
+	ReservedMinor int64  `json:"reserved_minor"`        // the part of the balance that checkouts have reserved
+	ValidUntil    string `json:"valid_until,omitempty"` // its last day, such as 2030-03-12; absent if it never expires
 }
 
 // OrderTicket is a ticket as it was sold, with its current seat and status.

@@ -13,7 +13,7 @@ const gettingStarted = "Getting started"
 var helpGroups = []struct{ title, commands string }{
 	{gettingStarted, "demo serve login logout version help completion"},
 	{"For organizers: events and sales", "event venue code queue waitlist ballot review rehearse rehearsal"},
-	{"For organizers: orders and money", "order payment-link hold checkin turnstile import bank report payments audit"},
+	{"For organizers: orders and money", "order payment-link voucher hold checkin turnstile import bank report payments audit"},
 	{"For organizers: the organization", "profile defaults translation user invitation api-key webhook"},
 	{"For operators", "settings cluster node frontend ca backup archive organization person bench debug"},
 }

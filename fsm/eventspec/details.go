@@ -61,8 +61,8 @@ func (s *Spec) MissingFields() (fields []string) {
 		name    string
 		present bool
 	}{
-		{"title", s.Title != ""}, {"venue.name", s.Details.Venue.Name != ""}, {"venue.time_zone", s.TimeZone.Name != ""},
-		{"starts", s.Details.Starts.IsSet()},
+		{"title", s.Title != ""}, {"venue.name", s.Details.Venue.Name != "" || s.Vouchers.Enabled},
+		{"venue.time_zone", s.TimeZone.Name != ""}, {"starts", s.Details.Starts.IsSet() || s.Vouchers.Enabled},
 	} {
 		if !f.present {
 			fields = append(fields, f.name)

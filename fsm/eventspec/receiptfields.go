@@ -12,7 +12,7 @@ func (s *Spec) MissingForReceipts() (fields []string) {
 	if s.PaymentRules.Mode != holdfast.ModeLive {
 		return nil
 	}
-	if !s.PaymentRules.HasTaxRate() {
+	if !s.PaymentRules.HasTaxRate() && !s.Vouchers.Enabled {
 		fields = append(fields, "checkout.tax.percent")
 	}
 	if s.Seller.Name == "" {

@@ -313,7 +313,7 @@ func (s *Spec) validateValues() error {
 		return invalid("currency", "%q is not an ISO 4217 code in lower case, like eur", s.Currency)
 	}
 	return cmp.Or(s.HoldRules.validate(), s.validateEmbed(), s.Details.validate(), s.Seller.validate(),
-		validateDoorStaff(s.DoorStaff), s.validateEntranceIDs())
+		validateDoorStaff(s.DoorStaff), s.validateEntranceIDs(), s.validateVoucherShop())
 }
 
 func (s *Spec) validateStructure() error {

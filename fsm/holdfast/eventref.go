@@ -27,6 +27,8 @@ type EventSummary struct {
 	// OffloadedAt is when the finished event left the nodes' memory, or zero while it is in memory. Every read and
 	// command still works, but costs a node more: programs that go through all events regularly should skip it.
 	OffloadedAt time.Time `cbor:",omitzero"`
+	// VoucherShop says which vouchers the event sells. It is zero for an event that sells tickets.
+	VoucherShop VoucherKind `cbor:",omitzero"`
 
 	// The remaining fields are what a programme sorts and searches by.
 	StartsMs, EndsMs int64  `cbor:",omitzero"` // Unix milliseconds; 0 without a date
@@ -48,6 +50,8 @@ type EventFilter struct {
 	Show         string   `cbor:",omitzero"`  // the dates of shows of this name, in upper or lower case
 	InMemory     bool     `cbor:",omitzero"`  // leave out offloaded events
 	Drafts       bool     `cbor:",omitzero"`  // only the events in memory that are not published
+	// VoucherShops selects only the events that sell gift vouchers.
+	VoucherShops bool `cbor:",omitzero"`
 	// Search has words, each of which must be a part of the event's title, name or venue, in upper or lower case. A node
 	// compares them with one event after the other until the page is full.
 	Search string `cbor:",omitzero"`

@@ -98,15 +98,16 @@ const (
 	SoldElsewhere     SaleKind = 8  // imported from another seller, who has its money; Sell refuses it
 	SoldByTransfer    SaleKind = 9  // the money of a bank transfer at the checkout has made it; Sell refuses it
 	SoldByVoucher     SaleKind = 10 // vouchers have paid for all of it; Sell gives it in place of SoldWithoutCharge
+	SoldAsCredit      SaleKind = 11 // a voucher in place of a refund; Sell refuses it
 )
 
 var saleKindNames = []string{"", "payment", "free", "invoice", "cash", "card", "complimentary", "exchange", "import", "transfer",
-	"voucher"}
+	"voucher", "credit"}
 
 func (k SaleKind) String() string { return enumName(saleKindNames, "sale_kind_", uint8(k)) }
 
 // Valid reports whether k is one of the constants.
-func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldByVoucher }
+func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldAsCredit }
 
 // ByStaff reports whether only staff can sell in this way. The payment provider has no part in such a sale.
 func (k SaleKind) ByStaff() bool { return k >= SoldByInvoice && k <= SoldComplimentary }

@@ -11,9 +11,9 @@ import (
 type OrderCode uint32
 
 const (
-	// orderCodeAlphabet has no two characters that look alike: it lacks 0 1 2 5 8 B G I L O S U V Z.
-	orderCodeAlphabet = "34679ACDEFHJKMNPQRTWXY"
-	orderCodeLength   = 7
+	// CodeAlphabet has no two characters that look alike: it lacks 0 1 2 5 8 B G I L O S U V Z.
+	CodeAlphabet    = "34679ACDEFHJKMNPQRTWXY"
+	orderCodeLength = 7
 
 	// OrderCodeMax is the largest OrderCode, and the number of codes: 22 to the power of 7.
 	OrderCodeMax = 2_494_357_888
@@ -25,26 +25,31 @@ func (c OrderCode) String() string {
 		return ""
 	}
 	var text [orderCodeLength]byte
-	for i, rest := len(text)-1, uint32(c-1); i >= 0; i, rest = i-1, rest/uint32(len(orderCodeAlphabet)) {
-		text[i] = orderCodeAlphabet[rest%uint32(len(orderCodeAlphabet))]
+	for i, rest := len(text)-1, uint32(c-1); i >= 0; i, rest = i-1, rest/uint32(len(CodeAlphabet)) {
+		text[i] = CodeAlphabet[rest%uint32(len(CodeAlphabet))]
 	}
 	return string(text[:])
 }
 
-// ParseOrderCode is the inverse of OrderCode.String. It ignores case, and spaces and dashes of any kind.
-func ParseOrderCode(s string) (OrderCode, error) {
-	text := strings.Map(func(r rune) rune {
+// PlainCode returns a code that a person has typed in upper case, and without spaces and dashes of any kind.
+func PlainCode(typed string) string {
+	return strings.Map(func(r rune) rune {
 		if unicode.In(r, unicode.White_Space, unicode.Pd, unicode.Cf) {
 			return -1
 		}
 		return unicode.ToUpper(r)
-	}, s)
-	if len(text) != orderCodeLength || strings.Trim(text, orderCodeAlphabet) != "" {
-		return 0, fmt.Errorf("%q is not an order code: %d of the characters %s", s, orderCodeLength, orderCodeAlphabet)
+	}, typed)
+}
+
+// ParseOrderCode is the inverse of OrderCode.String. It ignores case, and spaces and dashes of any kind.
+func ParseOrderCode(s string) (OrderCode, error) {
+	text := PlainCode(s)
+	if len(text) != orderCodeLength || strings.Trim(text, CodeAlphabet) != "" {
+		return 0, fmt.Errorf("%q is not an order code: %d of the characters %s", s, orderCodeLength, CodeAlphabet)
 	}
 	code := 0
 	for _, r := range text {
-		code = code*len(orderCodeAlphabet) + strings.IndexRune(orderCodeAlphabet, r)
+		code = code*len(CodeAlphabet) + strings.IndexRune(CodeAlphabet, r)
 	}
 	return OrderCode(code + 1), nil
 }

@@ -362,6 +362,12 @@ const (
 	PaymentLinkLimit Outcome = 241
 	// NoFeesToRefund: the open tickets of the purchase had no fees, or those are refunded already.
 	NoFeesToRefund Outcome = 242
+	// VoucherRefundIsWhole: the refund of a voucher names an amount.
+	VoucherRefundIsWhole Outcome = 120
+	// VoucherReserved: a checkout has reserved a part of the voucher that is to be refunded.
+	VoucherReserved Outcome = 121
+	// VoucherShopStaysOpen: the sale of a voucher shop can be paused, but not closed.
+	VoucherShopStaysOpen Outcome = 122
 	// BankTransferUnavailable: the event does not offer a bank transfer for this hold now.
 	BankTransferUnavailable Outcome = 243
 	// HoldAwaitsTransfer: the hold's seats and price are fixed for a bank transfer.
@@ -407,7 +413,8 @@ func Outcomes() []Outcome {
 		PaymentInUse, InvoiceRefused, BuyerBanned, MailboxHasEntry, MailboxOverLimit, CardOverLimit, MailboxHasTransfer, DecisionsFull,
 		OrderUnknown, InvoiceNotOpen, PaymentFixed, RefundUnknown, OrderNotPaid, OrderDisputed, DisputesFull,
 		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutEmail, AccountDisconnected, RefundPending, CreditUnavailable,
-		RefundTooLarge, LedgerFull, RefundOwed, NotesFull, NoteUnknown, BuyerStillNeeded, NoFeesToRefund, PaymentLinkLimit,
+		RefundTooLarge, LedgerFull, RefundOwed, NotesFull, NoteUnknown, BuyerStillNeeded, NoFeesToRefund, VoucherRefundIsWhole,
+		VoucherReserved, VoucherShopStaysOpen, PaymentLinkLimit,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
 		TicketNotValid, TicketUsed, TransferAlreadyPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, ChangeNotAllowed,
 		ReseatChangesDays, SeatTaken,
@@ -749,6 +756,11 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"this email address has another unpaid bank transfer for the show; nothing was changed: pay or cancel that one, or pay online"},
 	PaymentLinkLimit: {"payment_link_limit",
 		"the event has too many open payment links, or this one was emailed too often; nothing was sent: cancel a link, or copy this one"},
+	VoucherRefundIsWhole: {"voucher_refund_is_whole",
+		"a refund ends a voucher and returns its whole balance; nothing was refunded: choose vouchers, and no amount"},
+	VoucherShopStaysOpen: {"voucher_shop_stays_open", "a voucher shop cannot be closed for good; nothing was changed: pause its sale"},
+	VoucherReserved: {"voucher_reserved",
+		"a checkout has reserved a part of this voucher; nothing was refunded: try again when that has ended"},
 	NoFeesToRefund: {"no_fees_to_refund", "these tickets had no fees, or their fees are refunded already; nothing was refunded"},
 	RefundOwed: {"refund_owed",
 		"the order has already been refunded, and its money is still owed; nothing was recorded: pay out that refund instead"},

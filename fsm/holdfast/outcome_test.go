@@ -148,6 +148,9 @@ const pinnedOutcomes = `
 251 note_unknown
 252 buyer_still_needed
 242 no_fees_to_refund
+120 voucher_refund_is_whole
+121 voucher_reserved
+122 voucher_shop_stays_open
 241 payment_link_limit
 150 return_not_allowed
 190 scan_unknown

@@ -279,6 +279,9 @@ const (
 
 	NotificationBankDetailsChanged   NotificationReason = 47 // an open invoice is to be paid to another account; no webhook
 	NotificationBankTransferReminder NotificationReason = 48 // a bank transfer is due soon; Effect.Hold names it
+
+	NotificationVoucherReplaced NotificationReason = 49 // staff have given a voucher a new code; no webhook
+	NotificationVoucherExpiring NotificationReason = 50 // no webhook
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
@@ -288,7 +291,7 @@ var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancel
 	"refund_retried", "details_changed", "erased", "transfer_cancelled", "dispute_inquiry", "ballot_offer", "ballot_lost",
 	"ballot_reminder", "banned", "invoice_part_paid", "payment_corrected", "add_ons_bought", "payment_returned",
 	"payment_reversed", "ban_lifted", "payment_link", "payment_link_cancelled", "waitlist_message", "waitlist_cancelled",
-	"bank_details_changed", "bank_transfer_reminder"}
+	"bank_details_changed", "bank_transfer_reminder", "voucher_replaced", "voucher_expiring"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))

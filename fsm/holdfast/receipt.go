@@ -39,6 +39,9 @@ type Receipt struct {
 	Order    OrderID
 	Code     OrderCode
 	SaleKind SaleKind
+	// ForVouchers says that its amounts are no revenue: the organizer owes them until the vouchers are spent.
+	ForVouchers bool `cbor:",omitzero"`
+
 	Currency Currency
 	Lines    []ReceiptLine // money that goes back is negative
 	// Shares divides the lines by payment method and then by tax rate, as the money moved when the document was issued.

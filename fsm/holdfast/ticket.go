@@ -50,6 +50,8 @@ type Ticket struct {
 	// TransferredVersion is the version that the ticket got when it was last transferred; 0 if it never was.
 	TransferredVersion uint32 `cbor:",omitzero"`
 
+	Voucher *VoucherBalance `cbor:",omitzero"` // nil unless it was sold by a voucher shop
+
 	Import Import `cbor:",omitzero"`
 	// ExternalCode is the barcode of this version, if it has one that is not signed. Only the holder may see it.
 	ExternalCode string `cbor:",omitzero" json:"-"`

@@ -20,13 +20,15 @@ type Voucher struct {
 	ID       TicketID
 	Currency Currency
 	Mode     PaymentMode
-	// IsUsable is false while the voucher is unpaid or disputed, and once it is refunded.
+	// IsUsable is false while the voucher is unpaid or disputed, and once it is refunded or has expired.
 	IsUsable   bool
 	ValueMinor int64
 	// BalanceMinor is the value less all charges. It is below 0 only if a restore has let the voucher be spent twice.
 	BalanceMinor int64
-	Card         Trait           `cbor:",omitzero"`  // that has paid for it
+	Card         Trait           `cbor:",omitzero"`  // that has paid for it, unless staff have exempted it
 	Charges      []VoucherCharge `cbor:",omitempty"` // oldest first
+
+	Movements []VoucherMovement `cbor:",omitempty"` // oldest first; they add up to what the organization owes
 }
 
 // VoucherCharge is an amount of a voucher that a hold has reserved or spent.

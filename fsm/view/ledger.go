@@ -26,7 +26,10 @@ type LedgerTotal struct {
 	// ReclassifiedMinor is money that moved in this month, after its document: payments of invoices, corrected payment methods
 	// and payouts of earlier refunds. Its sum over all methods is 0.
 	ReclassifiedMinor int64 `json:"reclassified_minor"`
-	BalanceMinor      int64 `json:"balance_minor"` // gross and reclassified together: what the method has gained
+	BalanceMinor      int64 `json:"balance_minor"` // gross, reclassified and vouchers together: what the method has gained
+
+	// VouchersMinor is what was taken for vouchers and credit, less what was refunded of them. It is no revenue.
+	VouchersMinor int64 `json:"vouchers_minor"`
 }
 
 // AddAmounts adds the amounts of other to those of t.
@@ -38,6 +41,7 @@ func (t *LedgerTotal) AddAmounts(other LedgerTotal) {
 	t.GrossMinor += other.GrossMinor
 	t.ReclassifiedMinor += other.ReclassifiedMinor
 	t.BalanceMinor += other.BalanceMinor
+	t.VouchersMinor += other.VouchersMinor
 }
 
 // LedgerTotals is sorted by month, real money first, and then by currency, payment method and rate.

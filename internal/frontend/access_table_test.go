@@ -353,7 +353,9 @@ var accessTable = map[string]access{
 		signedIn: refused(404),
 		form:     noFields,
 	},
-	"GET /e/{event}/unsubscribe": everybody(refused(404)), // no credential but its own link opens it
+	"GET /e/{event}/balance":     everybody(own(303)),
+	"POST /e/{event}/balance":    {stranger: refused(403), other: refused(404), signedIn: refused(404), form: noFields}, // it sells tickets
+	"GET /e/{event}/unsubscribe": everybody(refused(404)),                                                               // no credential but its own link opens it
 	"POST /e/{event}/unsubscribe": {
 		stranger: refused(403),
 		other:    refused(404),

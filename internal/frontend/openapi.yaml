@@ -1284,6 +1284,15 @@ components:
         seat: {$ref: '#/components/schemas/TicketSeat'}
         actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
         days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
+        voucher:
+          properties:
+            value_minor: {type: integer}
+            balance_minor: {type: integer, description: 0 once it is refunded or has expired}
+            reserved_minor: {type: integer, description: the part of the balance that checkouts have reserved}
+            valid_until: {type: string, description: 'its last day, such as 2030-03-12; absent if it never expires'}
+          type: object
+          required: [value_minor, balance_minor, reserved_minor]
+          description: voucher is set if it is a gift voucher or credit. It then admits nobody.
       type: object
       required: [id, name, status, version, seat, actions]
       description: Ticket is the part of a ticket that its holder sees too.
@@ -1491,6 +1500,15 @@ components:
               seat: {$ref: '#/components/schemas/TicketSeat'}
               actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
               days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
+              voucher:
+                properties:
+                  value_minor: {type: integer}
+                  balance_minor: {type: integer, description: 0 once it is refunded or has expired}
+                  reserved_minor: {type: integer, description: the part of the balance that checkouts have reserved}
+                  valid_until: {type: string, description: 'its last day, such as 2030-03-12; absent if it never expires'}
+                type: object
+                required: [value_minor, balance_minor, reserved_minor]
+                description: voucher is set if it is a gift voucher or credit. It then admits nobody.
               valid: {type: boolean, description: for the holder of this link}
               reason: {type: string, description: why it is not valid}
               code: {type: string}
@@ -1547,6 +1565,15 @@ components:
               seat: {$ref: '#/components/schemas/TicketSeat'}
               actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
               days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
+              voucher:
+                properties:
+                  value_minor: {type: integer}
+                  balance_minor: {type: integer, description: 0 once it is refunded or has expired}
+                  reserved_minor: {type: integer, description: the part of the balance that checkouts have reserved}
+                  valid_until: {type: string, description: 'its last day, such as 2030-03-12; absent if it never expires'}
+                type: object
+                required: [value_minor, balance_minor, reserved_minor]
+                description: voucher is set if it is a gift voucher or credit. It then admits nobody.
               order: {type: string}
               event_name: {type: string}
               ended: {type: boolean, description: 'it was refunded, exchanged or cancelled'}

@@ -1274,6 +1274,21 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Customer"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/vouchers/{number}:
+    post:
+      operationId: changeVoucher
+      summary: "Replace a voucher's code, or exempt its card from limits and bans"
+      description: "It replaces the code of a voucher, or exempts the card that has paid for it. To pay out its balance, refund it. Roles: owner, box-office, support. Command: holdfast voucher change."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+        - {name: number, in: path, required: true, description: "its position in the order, from 1", schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/VoucherChange"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Voucher"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/overview:
     get:
       operationId: getOverview
@@ -2156,6 +2171,45 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SeatingPlanFile"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Venue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/voucher-report:
+    get:
+      operationId: getVoucherReport
+      summary: "Read what is owed on vouchers and credit, by month"
+      description: "It says what the organization has owed on vouchers and credit in each month, up to the current one. Roles: owner, auditor. Command: holdfast report vouchers."
+      parameters:
+        - {name: period, in: query, required: true, description: "a month such as 2027-03, or a year; in the time zone of each voucher shop", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/VoucherReport"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/voucher-shops:
+    get:
+      operationId: listVoucherShops
+      summary: "List the voucher shops"
+      description: "It returns the organization's voucher shops, the oldest first. Roles: owner, box-office, support, auditor, viewer. Command: holdfast voucher shops."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/VoucherShopList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: setUpVouchers
+      summary: "Start selling gift vouchers"
+      description: "It creates the organization's voucher shop for a currency, and opens its sale. That shop is an event: sell, refund and edit as with any other. It fails with event_conflict if the organization has one already. Roles: owner. Command: holdfast voucher setup."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/VoucherShopRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/VoucherShop"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/vouchers/search:
+    post:
+      operationId: findVoucher
+      summary: "Look up a voucher by its code or its number"
+      description: "It returns a voucher of the organization with its history. It changes nothing, and is a POST to keep the code out of URLs. Roles: owner, box-office, support, auditor. Command: holdfast voucher show."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/VoucherSearch"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Voucher"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/webhooks:
@@ -3896,9 +3950,10 @@ components:
         tax_minor: {type: integer}
         gross_minor: {type: integer, description: 'both together, with tax'}
         reclassified_minor: {type: integer, description: 'reclassified_minor is money that moved in this month, after its document: payments of invoices, corrected payment methods and payouts of earlier refunds. Its sum over all methods is 0.'}
-        balance_minor: {type: integer, description: 'gross and reclassified together: what the method has gained'}
+        balance_minor: {type: integer, description: 'gross, reclassified and vouchers together: what the method has gained'}
+        vouchers_minor: {type: integer, description: 'vouchers_minor is what was taken for vouchers and credit, less what was refunded of them. It is no revenue.'}
       type: object
-      required: [month, test, currency, by, tax_bps, sales_minor, credits_minor, net_minor, tax_minor, gross_minor, reclassified_minor, balance_minor]
+      required: [month, test, currency, by, tax_bps, sales_minor, credits_minor, net_minor, tax_minor, gross_minor, reclassified_minor, balance_minor, vouchers_minor]
       description: LedgerTotal is the sum of one month's documents for one currency, payment method and tax rate, in minor units.
     LineItem:
       properties:
@@ -4110,6 +4165,7 @@ components:
         seat: {$ref: '#/components/schemas/TicketSeat'}
         actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
         days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
+        voucher: {$ref: '#/components/schemas/VoucherBalance', description: voucher is set if it is a gift voucher or credit. It then admits nobody.}
         refunded: {type: boolean}
         ended: {type: boolean, description: 'refunded, exchanged, or cancelled with its order'}
         transferred: {type: boolean, description: a friend of the buyer holds it}
@@ -4543,6 +4599,7 @@ components:
         seat: {$ref: '#/components/schemas/TicketSeat'}
         actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
         days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
+        voucher: {$ref: '#/components/schemas/VoucherBalance', description: voucher is set if it is a gift voucher or credit. It then admits nobody.}
         order: {type: string}
         event_name: {type: string}
         ended: {type: boolean, description: 'it was refunded, exchanged or cancelled'}
@@ -5291,6 +5348,7 @@ components:
         seat: {$ref: '#/components/schemas/TicketSeat'}
         actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
         days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
+        voucher: {$ref: '#/components/schemas/VoucherBalance', description: voucher is set if it is a gift voucher or credit. It then admits nobody.}
         code: {type: string, description: the text of the QR code}
       type: object
       required: [id, name, status, version, seat, actions, code]
@@ -5462,6 +5520,111 @@ components:
       type: object
       required: [items]
       description: VenueList has all saved venues, at most 200.
+    Voucher:
+      properties:
+        name: {type: string, description: 'its number, such as K7M3QXA-1'}
+        event: {type: string, description: the name of its voucher shop}
+        order: {type: string}
+        number: {type: integer, description: its position in that order}
+        is_credit: {type: boolean}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
+        usable: {type: boolean, description: it can pay now}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        value_minor: {type: integer}
+        balance_minor: {type: integer, description: 0 once it is refunded or has expired}
+        reserved_minor: {type: integer, description: the part of the balance that checkouts have reserved}
+        valid_until: {type: string, description: 'its last day, such as 2030-03-12; absent if it never expires'}
+        has_card: {type: boolean, description: the card that has paid for it counts in limits and bans when it is spent}
+        history: {items: {$ref: '#/components/schemas/VoucherMovement'}, type: array, description: oldest first}
+      type: object
+      required: [name, event, order, number, is_credit, status, usable, currency, value_minor, balance_minor, reserved_minor, has_card, history]
+      description: Voucher is a gift voucher or credit.
+    VoucherBalance:
+      properties:
+        value_minor: {type: integer}
+        balance_minor: {type: integer, description: 0 once it is refunded or has expired}
+        reserved_minor: {type: integer, description: the part of the balance that checkouts have reserved}
+        valid_until: {type: string, description: 'its last day, such as 2030-03-12; absent if it never expires'}
+      type: object
+      required: [value_minor, balance_minor, reserved_minor]
+      description: VoucherBalance is what is left of a voucher.
+    VoucherChange:
+      properties:
+        replace_code: {type: boolean, description: 'end the code, and email a new one to the buyer'}
+        exempt_card: {type: boolean, description: let all vouchers of the order pay without counting for the buyer's card}
+      additionalProperties: false
+      type: object
+      description: VoucherChange says what to do to a voucher.
+    VoucherMonth:
+      properties:
+        month: {type: string}
+        closed: {type: boolean, description: as in the ledger}
+        event: {type: string}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        test: {type: boolean}
+        opening_minor: {type: integer}
+        issued_minor: {type: integer, description: 'sold, given and credited, less cancelled'}
+        spent_minor: {type: integer}
+        expired_minor: {type: integer}
+        paid_out_minor: {type: integer, description: 'refunded balances, even if the money is still due'}
+        closing_minor: {type: integer}
+        sold_minor: {type: integer}
+        given_minor: {type: integer, description: 'complimentary vouchers, and discounts on sold ones'}
+        credited_minor: {type: integer, description: instead of refunds}
+        cancelled_minor: {type: integer, description: 'not paid, charged back, or gifts that were taken back'}
+        ledger_spent_minor: {type: integer, description: 'ledger_spent_minor is what the ledger''s receipts have under the payment method voucher. It equals what was spent, except that a sale at the turn of a month can be in different months.'}
+      type: object
+      required: [month, closed, event, currency, test, opening_minor, issued_minor, spent_minor, expired_minor, paid_out_minor, closing_minor, sold_minor, given_minor, credited_minor, cancelled_minor, ledger_spent_minor]
+      description: VoucherMonth is one month of one voucher shop.
+    VoucherMovement:
+      properties:
+        at: {type: string, format: date-time}
+        kind: {type: string, description: 'sold, given, credited, cancelled, spent, expired or paid_out'}
+        amount_minor: {type: integer, description: negative if the balance has fallen}
+        order: {type: string, description: that it has paid for}
+      type: object
+      required: [at, kind, amount_minor]
+      description: VoucherMovement is one change of a voucher's balance.
+    VoucherReport:
+      properties:
+        items: {items: {$ref: '#/components/schemas/VoucherMonth'}, type: array}
+      type: object
+      required: [items]
+      description: VoucherReport has the months of each voucher shop, in order.
+    VoucherSearch:
+      properties:
+        voucher: {type: string, description: 'its code, or its number such as K7M3QXA-1'}
+      additionalProperties: false
+      type: object
+      required: [voucher]
+      description: VoucherSearch names a voucher.
+    VoucherShop:
+      properties:
+        event: {type: string, description: its name}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        test: {type: boolean}
+        published: {type: boolean}
+        url: {type: string, description: of its page for buyers}
+      type: object
+      required: [event, currency, test, published, url]
+      description: VoucherShop is an event that sells an organization's vouchers of one currency and payment mode.
+    VoucherShopList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/VoucherShop'}, type: array}
+      type: object
+      required: [items]
+      description: VoucherShopList has an organization's voucher shops.
+    VoucherShopRequest:
+      properties:
+        currency: {type: string, description: 'an ISO 4217 code in lower case, such as eur'}
+        time_zone: {type: string, description: 'in which its months and cash reports end, such as Europe/Berlin'}
+        amounts: {items: {type: string}, type: array, description: 'what buyers can choose from, such as 25 or 12.50'}
+        any_amount: {type: boolean, description: any_amount lets buyers also choose any amount between the lowest and the highest.}
+        valid_months: {type: integer, description: 'how long a voucher is valid, at least 12; by default it never expires'}
+      additionalProperties: false
+      type: object
+      required: [currency, time_zone, amounts]
+      description: VoucherShopRequest describes a new voucher shop.
     Waitlist:
       properties:
         people: {type: integer}

@@ -232,6 +232,7 @@ func (s *Server) buildShop() {
 		Checkout:         purchases,
 		SignIn:           s.signIn,
 		Mailer:           s.mailer,
+		Codes:            s.codes,
 		Printer:          cfg.Printer,
 		Wallets:          cfg.Wallets,
 		PaymentFrontends: cfg.PaymentFrontends,

@@ -74,15 +74,15 @@ func TestAClosedMonthNeverChanges(t *testing.T) {
 	at("2051-01-31 23:00:00") // February in Berlin, but not in Los Angeles
 	s.sellAtCounter(s.event, holdfast.SoldForCash)
 	s.sellAtCounter(tour, holdfast.SoldForCash)
-	totals("period=2051-01&show=abroad", "2051,1,open,live,usd,cash,0,25.00,0.00,25.00,0.00,25.00,0.00,25.00")
+	totals("period=2051-01&show=abroad", "2051,1,open,live,usd,cash,0,25.00,0.00,25.00,0.00,25.00,0.00,25.00,0.00")
 
 	at("2051-02-02 00:00:00")
 	january := []string{
-		"2051,1,closed,live,eur,card,7,25.00,0.00,23.36,1.64,25.00,0.00,25.00",
-		"2051,1,closed,live,eur,card,19,2.00,0.00,1.68,0.32,2.00,0.00,2.00",
-		"2051,1,closed,live,eur,cash,7,25.00,0.00,23.36,1.64,25.00,0.00,25.00",
-		"2051,1,closed,live,eur,cash,19,2.00,0.00,1.68,0.32,2.00,0.00,2.00",
-		"2051,1,closed,live,usd,cash,0,25.00,0.00,25.00,0.00,25.00,0.00,25.00",
+		"2051,1,closed,live,eur,card,7,25.00,0.00,23.36,1.64,25.00,0.00,25.00,0.00",
+		"2051,1,closed,live,eur,card,19,2.00,0.00,1.68,0.32,2.00,0.00,2.00,0.00",
+		"2051,1,closed,live,eur,cash,7,25.00,0.00,23.36,1.64,25.00,0.00,25.00,0.00",
+		"2051,1,closed,live,eur,cash,19,2.00,0.00,1.68,0.32,2.00,0.00,2.00,0.00",
+		"2051,1,closed,live,usd,cash,0,25.00,0.00,25.00,0.00,25.00,0.00,25.00,0.00",
 	}
 	totals("period=2051-01", january...)
 	documents := auditor.get("/dashboard/ledger/receipts.csv?period=2051-01").
@@ -103,8 +103,8 @@ func TestAClosedMonthNeverChanges(t *testing.T) {
 	s.must(conn.Of(s.client).Send(t.Context(), tour, &command.SetSale{State: holdfast.SaleClosed}))
 	s.must(admin.Of(s.client).OffloadEvent(t.Context(), tour))
 	totals("period=2051", append(january,
-		"2051,2,open,live,eur,cash,7,25.00,-25.00,0.00,0.00,0.00,0.00,0.00",
-		"2051,2,open,live,eur,cash,19,2.00,-2.00,0.00,0.00,0.00,0.00,0.00")...)
+		"2051,2,open,live,eur,cash,7,25.00,-25.00,0.00,0.00,0.00,0.00,0.00,0.00",
+		"2051,2,open,live,eur,cash,19,2.00,-2.00,0.00,0.00,0.00,0.00,0.00,0.00")...)
 	if auditor.get("/dashboard/ledger/receipts.csv?period=2051-01").text != documents ||
 		auditor.get(pdf).text != printed {
 		t.Error("a document of January has changed")
@@ -129,6 +129,6 @@ func TestAClosedMonthNeverChanges(t *testing.T) {
 	s.must(conn.Of(s.client).Send(t.Context(), s.event, &command.CorrectPayment{Order: card, Payment: 1, Method: holdfast.InCash}))
 	totals("period=2051-01", january...)
 	totals("period=2051-03",
-		"2051,3,open,live,eur,card,7,0.00,0.00,0.00,0.00,0.00,-27.00,-27.00",
-		"2051,3,open,live,eur,cash,7,0.00,0.00,0.00,0.00,0.00,27.00,27.00")
+		"2051,3,open,live,eur,card,7,0.00,0.00,0.00,0.00,0.00,-27.00,-27.00,0.00",
+		"2051,3,open,live,eur,cash,7,0.00,0.00,0.00,0.00,0.00,27.00,27.00,0.00")
 }

@@ -159,6 +159,10 @@ func (e *Event) setSpec(spec *eventspec.Spec) {
 		e.Spec = spec
 		e.size = &specSize{}
 	}
+	e.VoucherShop = holdfast.VoucherKind{}
+	if spec != nil && spec.Vouchers.Enabled {
+		e.VoucherShop = spec.VoucherKind()
+	}
 }
 
 // byID returns an event, even a deleted one, or nil.

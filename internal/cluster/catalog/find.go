@@ -97,7 +97,7 @@ func (c *Catalog) candidates(f *holdfast.EventFilter) [][]*Event {
 		return [][]*Event{s.long[:by.search(s.long, recently)], s.dated[by.search(s.dated, recently):]}
 	case f.ByDate:
 		return [][]*Event{s.dated}
-	case f.InMemory:
+	case f.InMemory, f.VoucherShops: // a voucher shop is never offloaded
 		return [][]*Event{s.inMemory}
 	}
 	return [][]*Event{s.all}
@@ -123,7 +123,7 @@ func matches(f *holdfast.EventFilter, e *Event) bool {
 		return false
 	case f.Show != "" && showKey(e.Show) != showKey(f.Show):
 		return false
-	case f.Drafts && e.Published:
+	case f.Drafts && e.Published, f.VoucherShops && e.VoucherShop.IsZero():
 		return false
 	case (f.InMemory || f.Drafts) && !e.OffloadedAt.IsZero():
 		return false

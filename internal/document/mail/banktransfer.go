@@ -61,8 +61,11 @@ func aboutTransfer(data *messageData, reason holdfast.NotificationReason, name s
 	if pay.Amount != link.Amount {
 		v.Paragraphs = append(v.Paragraphs, tr.Text("We have received only a part of {amount}. Please transfer the rest.", "amount", tr.Money(link.Amount)))
 	}
-	v.Paragraphs = append(v.Paragraphs, tr.Text("Your seats are reserved. You get your tickets by email if {amount} arrives by {day}.",
-		"amount", tr.Money(pay.Amount), "day", tr.Day(link.Transfer.DueOn())))
+	promise := locale.Message("Your seats are reserved. You get your tickets by email if {amount} arrives by {day}.")
+	if data.Spec.Vouchers.Enabled {
+		promise = locale.Message("You get your vouchers by email if {amount} arrives by {day}.")
+	}
+	v.Paragraphs = append(v.Paragraphs, tr.Text(promise, "amount", tr.Money(pay.Amount), "day", tr.Day(link.Transfer.DueOn())))
 	v.Lists = []listView{{Heading: tr.Text("Bank transfer"), Rows: []lineItemView{
 		{What: tr.Text("Account holder") + ": " + pay.Holder}, {What: "IBAN: " + pay.IBAN},
 		{What: tr.Text("Amount") + ": " + tr.Money(pay.Amount)}, {What: tr.Text("Payment reference") + ": " + pay.Reference}}}}

@@ -527,6 +527,13 @@ func addressChanged(data *messageData, tr *locale.Locale) (Message, error) {
 			"order", data.purchase.Code.String(), "title", data.Title),
 		tr.Text("If you bought these tickets and did not ask for this, please contact the organizer."),
 	}
+	if data.Spec.Vouchers.Enabled {
+		v.Paragraphs = []string{
+			tr.Text("The vouchers of order {order} now go to another email address. The links and codes that we sent to this address no longer work.",
+				"order", data.purchase.Code.String()),
+			tr.Text("If you bought these vouchers and did not ask for this, please contact the organizer."),
+		}
+	}
 	return render(v)
 }
 

@@ -41,8 +41,11 @@ func aboutPaymentLink(data *messageData, reason holdfast.NotificationReason, nam
 		v.addCancelledLink(data.amount)
 		return finish(v, data, reason, locale.Message("Your payment link for {title} was cancelled"))
 	}
-	v.Paragraphs = []string{tr.Text("The box office has made this reservation for you. To get your tickets, please pay {amount} by {time}.",
-		"amount", amount, "time", eventinfo.Deadline(data.offerEnds, data.Spec, tr))}
+	request := locale.Message("The box office has made this reservation for you. To get your tickets, please pay {amount} by {time}.")
+	if data.Spec.Vouchers.Enabled {
+		request = locale.Message("To get your vouchers, please pay {amount} by {time}.")
+	}
+	v.Paragraphs = []string{tr.Text(request, "amount", amount, "time", eventinfo.Deadline(data.offerEnds, data.Spec, tr))}
 	if link := data.paymentLink; link.Change != nil {
 		ending, notices := link.Origin.DescribeChange(link.Change, tr)
 		v.Paragraphs = append(v.Paragraphs, notices...)

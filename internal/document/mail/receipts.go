@@ -174,6 +174,23 @@ func (r *Receipts) composeForBuyer(ctx context.Context, reason holdfast.Notifica
 	if err != nil {
 		return message, false, err
 	}
+	if data.isAboutVouchers(reason) {
+		message, ok, err = r.aboutVouchers(ctx, reason, data, to, l)
+	} else {
+		message, ok, err = r.aboutTickets(ctx, reason, data, to, l)
+	}
+	if err == nil && len(invoices) > 0 {
+		var file receipt.File
+		file, err = r.cfg.Printer.Receipts(invoices, "", to, l)
+		message.Invoice = file.Content
+		message.InvoiceName = file.Name
+	}
+	return message, ok, err
+}
+
+// aboutTickets is compose with the calendar entries and the tickets that the email has attached.
+func (r *Receipts) aboutTickets(ctx context.Context, reason holdfast.NotificationReason, data *messageData,
+	to person.Person, l *locale.Locale) (message Message, ok bool, err error) {
 	for _, order := range data.purchase.Summaries {
 		if !data.endsTicketsOf(&order) {
 			continue
@@ -191,12 +208,6 @@ func (r *Receipts) composeForBuyer(ctx context.Context, reason holdfast.Notifica
 			sets = append(sets, r.ticketSet(ctx, data, &order, ticket.Holder{Person: to}, l))
 		}
 		err = r.attachTickets(&message, sets, l)
-	}
-	if err == nil && len(invoices) > 0 {
-		var file receipt.File
-		file, err = r.cfg.Printer.Receipts(invoices, "", to, l)
-		message.Invoice = file.Content
-		message.InvoiceName = file.Name
 	}
 	return message, ok, err
 }
@@ -322,6 +333,7 @@ func (r *Receipts) ticketSet(ctx context.Context, data *messageData, summary *or
 	set := ticket.For(*summary, holder, ticket.Codes(r.cfg.Signer, *summary))
 	set.Code = data.purchase.Code
 	set.Brand = data.brand
+	set.ShopURL = r.cfg.PublicURL
 	set.Image = func() ([]byte, error) { return r.cfg.Orders.Image(ctx, summary.Event) }
 	return set
 }

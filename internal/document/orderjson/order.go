@@ -29,6 +29,7 @@ var saleKindNames = map[holdfast.SaleKind]string{
 	holdfast.SoldComplimentary: "complimentary",
 	holdfast.SoldByExchange:    "exchange",
 	holdfast.SoldByTransfer:    "transfer",
+	holdfast.SoldAsCredit:      "credit",
 	holdfast.SoldElsewhere:     "imported",
 }
 

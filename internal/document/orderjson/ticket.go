@@ -41,7 +41,20 @@ func Ticket(o *holdfast.Order, t holdfast.Ticket, spec *eventspec.Spec, layout *
 		Version: t.Version,
 		Actions: actionNames(o, t),
 		Seat:    Seat(t, spec, layout),
+		Voucher: VoucherBalance(t),
 	}
+}
+
+// VoucherBalance returns nil unless the ticket is a voucher.
+func VoucherBalance(t holdfast.Ticket) *organizer.VoucherBalance {
+	if t.Voucher == nil {
+		return nil
+	}
+	b := organizer.VoucherBalance{ValueMinor: t.Amounts.PriceMinor, BalanceMinor: t.Voucher.BalanceMinor, ReservedMinor: t.Voucher.ReservedMinor}
+	if !t.Voucher.ValidUntil.IsZero() {
+		b.ValidUntil = t.Voucher.ValidUntil.UTC().Format(time.DateOnly)
+	}
+	return &b
 }
 
 var actions = []struct {

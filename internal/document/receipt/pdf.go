@@ -116,7 +116,11 @@ func (s *sheet) draw() {
 		s.fact(l.Text("Corrects"), Heading(holdfast.LedgerSale, r.Corrects, s.isInvoice, l))
 		s.fact(l.Text("Reason"), l.Text(reasons[r.Kind]))
 	}
-	s.fact(l.Text("Event"), r.Title)
+	if r.ForVouchers {
+		s.fact(l.Text("Multi-purpose voucher"), l.Text("Any tax is due when it is spent."))
+	} else {
+		s.fact(l.Text("Event"), r.Title)
+	}
 	if !r.Starts.IsZero() {
 		s.fact(l.Text("Event date"), l.Date(timezone.In(r.Starts.UnixMilli(), r.TimeZone)))
 	}

@@ -42,7 +42,12 @@ type Printer struct {
 func (p *Printer) Incomplete() uint64 { return p.incomplete.Load() }
 
 // FileName returns the name of the PDF, which has only letters, digits, a hyphen and a dot.
-func (s Set) FileName() string { return "tickets-" + s.Code.String() + ".pdf" }
+func (s Set) FileName() string {
+	if s.Spec != nil && s.Spec.Vouchers.Enabled {
+		return "voucher-" + s.Code.String() + ".pdf"
+	}
+	return "tickets-" + s.Code.String() + ".pdf"
+}
 
 // Paper is what tickets are printed on.
 type Paper string
@@ -99,6 +104,13 @@ func (p *Printer) addPages(s sheet, paper Paper) error {
 			s.banner = p.banner(s.Set)
 		}
 		draw = s.drawA4
+	}
+	switch {
+	case len(tickets) == 0 || tickets[0].Voucher == nil:
+	case paper == Stock:
+		draw = s.drawVoucherStock
+	default:
+		draw = s.drawVoucherA4
 	}
 	for _, t := range tickets {
 		if err := draw(s.withPrintableTexts(t)); err != nil {

@@ -34,16 +34,20 @@ type Holder struct {
 
 // Set is what one holder sees of an order. Pages, PDFs, wallet passes and emails show nothing else.
 type Set struct {
-	Spec    *eventspec.Spec
-	Order   holdfast.OrderID
-	Code    holdfast.OrderCode
-	Tickets []Printable // in the order of their seats
+	Spec  *eventspec.Spec
+	Order holdfast.OrderID
+	Code  holdfast.OrderCode
+	// SaleKind tells credit from gift vouchers.
+	SaleKind holdfast.SaleKind
+	Tickets  []Printable // in the order of their seats
 	// CodesAtMs is when the holder gets the codes that are withheld, in Unix milliseconds; 0 if none is.
 	CodesAtMs int64
 
 	// For leaves these empty, which gives the default look without an image.
 	Brand *brand.Brand
 	Image func() ([]byte, error) // reads the event's image; called only if the printer does not have it
+	// ShopURL is printed on a voucher, as the place to spend it.
+	ShopURL string
 }
 
 // Organizer returns the name under which the organizer is shown.
@@ -81,7 +85,7 @@ var reasons = map[holdfast.TicketStatus]string{
 // For returns the tickets of an order that a holder may see, also those that are no longer valid. The buyer gets no code
 // for a ticket that was transferred. codes has an element for each of order.Tickets: see Codes.
 func For(order ordersummary.Summary, holder Holder, codes []string) Set {
-	set := Set{Spec: order.Spec, Order: order.ID, Code: order.Code}
+	set := Set{Spec: order.Spec, Order: order.ID, Code: order.Code, SaleKind: order.SaleKind}
 	if len(order.Links) > 0 && holder.Only == 0 {
 		set.Code = order.PurchaseCode()
 	}
@@ -106,6 +110,13 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 			p.Reason = cmp.Or(p.Reason, locale.Message("transferred"))
 			p.Holder = ""
 			p.Answers = nil
+		}
+		if t.Valid() && t.Voucher != nil && !t.IsUsableVoucher() {
+			p.Code = ""
+			p.Reason = locale.Message("used up")
+			if t.Voucher.IsExpired {
+				p.Reason = locale.Message("expired")
+			}
 		}
 		if atMs := order.Spec.CodesWithheldUntilMs(holder.Now.UnixMilli()); atMs != 0 && p.Code != "" && !holder.IsStaff {
 			p.Code = ""

@@ -4,12 +4,16 @@ package ticket
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/store/voucher"
 )
 
-// Code returns the signed or external code that is printed on a ticket of an order, or "" if the ticket is not valid.
+// Code returns the code that is printed on a ticket or voucher of an order, or "" if the ticket is not valid.
 func Code(s *ticketcode.Signer, o *holdfast.Order, t holdfast.Ticket) string {
 	if !t.Valid() {
 		return ""
+	}
+	if t.Voucher != nil {
+		return voucher.CodeOf(s, o, t).Text()
 	}
 	if t.ExternalCode != "" {
 		return t.ExternalCode

@@ -139,6 +139,10 @@ func (d *Dashboard) routes() []route {
 		{"GET /invitations", nil, d.invitationsPage},
 		{"POST /invitations", nil, d.invitationsPage},
 
+		{"GET " + vouchersPath, figureReaders, d.vouchersPage},
+		{"POST " + vouchersPath, orderReaders, d.vouchersPage},
+		{"POST /events/{event}/orders/{order}/voucher", orderEditors, orderForm(changeVoucher)},
+
 		{"GET /ledger", organizer.GetLedger.Row.Roles, d.ledgerPage},
 		{"GET /ledger/{file}", organizer.ExportLedger.Row.Roles, d.downloadLedger},
 

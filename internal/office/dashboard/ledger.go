@@ -67,7 +67,7 @@ func (req *request) LedgerRow(by string, t view.LedgerTotal, withRate bool) ledg
 		row.Rate = locale.English.Percent(t.TaxBps)
 	}
 	for _, minor := range []int64{t.NetMinor, t.TaxMinor, t.GrossMinor, t.SalesMinor, t.CreditsMinor, t.ReclassifiedMinor,
-		t.BalanceMinor} {
+		t.VouchersMinor, t.BalanceMinor} {
 		row.Amounts = append(row.Amounts, holdfast.Money{AmountMinor: minor, Currency: t.Currency})
 	}
 	return row

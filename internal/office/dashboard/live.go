@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -106,6 +107,10 @@ func (req *request) staffOverview() overview {
 }
 
 func (d *Dashboard) overviewPage(req *request) error {
+	if req.Event.Spec.Vouchers.Enabled {
+		http.Redirect(req.w, req.Request, Path+vouchersPath+"?organization="+url.QueryEscape(req.User.Organization), http.StatusSeeOther)
+		return nil
+	}
 	return d.showOverview(req, req.staffOverview())
 }
 

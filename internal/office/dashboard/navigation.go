@@ -78,6 +78,9 @@ func (req *request) Tabs() (groups []tabGroup) {
 }
 
 func (req *request) eventHas(page tab) bool {
+	if req.Event.Spec.Vouchers.Enabled {
+		return slices.Contains(voucherShopTabs, page.Path)
+	}
 	switch page.Path {
 	case "/dates":
 		return req.IsShow()
@@ -94,7 +97,11 @@ func (req *request) Home() string {
 	if req.IsOwner() && req.IsDraft() {
 		return req.Base() + "/edit"
 	}
-	return req.Base() + req.Tabs()[0].Pages[0].Path
+	tabs := req.Tabs()
+	if len(tabs) == 0 { // door staff in a voucher shop
+		return Path + "/"
+	}
+	return req.Base() + tabs[0].Pages[0].Path
 }
 
 // Subtab returns the event's subtab whose path is the longest prefix of the request's.
@@ -119,6 +126,7 @@ var topPages = []tab{
 	{Text: "New event", Path: "/new"},
 	{Text: "Orders", Path: "/orders"},
 	{Text: "Bank", Path: bankPath},
+	{Text: "Vouchers", Path: vouchersPath},
 	{Text: "Ledger", Path: "/ledger"},
 	{Text: "Test inbox", Path: "/email"},
 }

@@ -156,7 +156,7 @@ func checkDescription(s *eventspec.Spec) string {
 }
 
 func checkTax(s *eventspec.Spec) string {
-	if slices.Max(s.NormalPrices()) == 0 || s.PaymentRules.HasTaxRate() {
+	if slices.Max(s.NormalPrices()) == 0 || s.PaymentRules.HasTaxRate() || s.Vouchers.Enabled {
 		return ""
 	}
 	return "the tickets have prices but no tax rate, so they are sold at 0 %: set the rate, or set it to 0 if that is right"

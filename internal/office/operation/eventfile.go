@@ -196,6 +196,9 @@ func (c *Call) planFile(file eventfile.File) (p filePlan, err error) {
 	case c.Event != nil && len(file.Dates) == 0 && spec.Name != c.Event.Name:
 		return p, apierror.Invalid("name", "it must stay %s; nothing was changed", c.Event.Name)
 	}
+	if err := c.checkIsOnlyVoucherShop(spec); err != nil {
+		return p, err
+	}
 	if p.warnings, err = c.fillDefaults(&file); err != nil {
 		return p, err
 	}

@@ -364,6 +364,7 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 	s.twice(stepOf(organizer.RepeatDate, organizer.Repetition{EventRef: organizer.EventRef{Event: "ball"}, Weeks: 2}))
 	s.twice(stepOf(organizer.SetDeduction, organizer.DeductionRequest{EventRef: gala, Name: "Rent", Amount: "5"}))
 	s.twice(stepOf(organizer.DeleteEvent, gala))
+	s.twice(stepOf(organizer.SetUpVouchers, organizer.VoucherShopRequest{Currency: "eur", TimeZone: "UTC", Amounts: []string{"25"}}))
 	do(s, organizer.CreateEvent, fileOf("revue"))
 	do(s, organizer.OpenSale, organizer.EventAction{Event: "revue"})
 	sold := do(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "revue"},

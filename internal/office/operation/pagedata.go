@@ -59,6 +59,8 @@ func readEvents(c *Call, in *holdfast.EventFilter) (out pagedata.EventPage, err 
 	if err != nil {
 		return out, err
 	}
+	// Lists would count vouchers as tickets and revenue.
+	page.Events = slices.DeleteFunc(page.Events, func(e holdfast.EventSummary) bool { return !e.VoucherShop.IsZero() && len(filter.Names) == 0 })
 	out.Next = page.Next
 	out.Events = make([]pagedata.ListedEvent, len(page.Events))
 	err = parallel.Each(len(page.Events), func(i int) error {

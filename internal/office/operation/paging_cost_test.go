@@ -41,6 +41,7 @@ func TestEveryListHasPagesOrFitsOnOne(t *testing.T) {
 	noLists := []reflect.Type{reflect.TypeFor[organizer.Checks](), reflect.TypeFor[organizer.CodeGroups](),
 		reflect.TypeFor[organizer.SeatChangeList](), reflect.TypeFor[organizer.Translations](), reflect.TypeFor[organizer.Review](),
 		reflect.TypeFor[organizer.PersonalData](), reflect.TypeFor[organizer.AllocationList](),
+		reflect.TypeFor[organizer.VoucherReport](), reflect.TypeFor[organizer.VoucherShopList](), // one shop for each currency
 		reflect.TypeFor[organizer.BankImport](), reflect.TypeFor[organizer.BankRefundList]()}
 	for _, row := range organizer.All() {
 		if row.Response.Kind() != reflect.Struct || slices.Contains(noLists, row.Response) {

@@ -55,6 +55,9 @@ func (c *Call) statementsOf(dates []view.Event) ([]view.Statement, error) {
 }
 
 func getStatement(c *Call, in *organizer.StatementRequest) (out organizer.Statement, _ error) {
+	if c.Event.Spec.Vouchers.Enabled {
+		return out, apierror.Invalid("event", "a voucher shop has no revenue to settle: read the report of vouchers")
+	}
 	dates, err := c.datesAskedFor(in.Dates)
 	if err != nil {
 		return out, err

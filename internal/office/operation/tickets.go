@@ -39,6 +39,7 @@ func (c *Call) giveOutTickets(o report.Order, language func(report.Order) *local
 	}
 	set = ticket.For(summary, holder, ticket.Codes(signer, summary))
 	set.Brand = b
+	set.ShopURL = c.PublicURL
 	set.Image = func() ([]byte, error) { return c.DataClient.Image(c, c.Event.EventRef) }
 	if len(set.Usable()) > 0 {
 		if err := c.send(&command.GiveOutTickets{Order: o.ID}); err != nil {

@@ -25,14 +25,14 @@ func LedgerTable(ledger organizer.Ledger) sheet.Table {
 			row := []any{first.Year(), int(first.Month()), state, modeName(t.Test), string(t.Currency), t.By,
 				float64(t.TaxBps) / 100}
 			rows = append(rows, appendAmounts(row, t.Currency, t.SalesMinor, t.CreditsMinor, t.NetMinor, t.TaxMinor,
-				t.GrossMinor, t.ReclassifiedMinor, t.BalanceMinor))
+				t.GrossMinor, t.ReclassifiedMinor, t.BalanceMinor, t.VouchersMinor))
 		}
 	}
 	return sheet.Table{
 		Name: "Ledger",
 		Rows: rowSeq(rows),
 		Columns: []string{"year", "month", "state", "mode", "currency",
-			"sold_by", "tax_percent", "sales", "credits", "net", "tax", "gross", "reclassified", "balance"},
+			"sold_by", "tax_percent", "sales", "credits", "net", "tax", "gross", "reclassified", "balance", "vouchers"},
 	}
 }
 
@@ -61,7 +61,11 @@ func ReceiptTable(all iter.Seq2[holdfast.Receipt, error]) sheet.Table {
 				row := []any{r.Number, receipt.Kind(&r), r.Kind.String(), r.Corrects, receipt.IssuedAt(&r),
 					r.Title, starts, r.Order.String(), r.Code.String(), r.SellerName, r.SellerTaxID, modeName(r.Test),
 					string(r.Currency), method, float64(t.TaxBps) / 100}
-				if !yield(appendAmounts(row, r.Currency, t.NetMinor(), t.TaxMinor, t.GrossMinor), nil) {
+				amounts := []int64{t.NetMinor(), t.TaxMinor, t.GrossMinor, 0}
+				if r.ForVouchers {
+					amounts = []int64{0, 0, 0, t.GrossMinor}
+				}
+				if !yield(appendAmounts(row, r.Currency, amounts...), nil) {
 					return
 				}
 			}
@@ -69,7 +73,7 @@ func ReceiptTable(all iter.Seq2[holdfast.Receipt, error]) sheet.Table {
 	}
 	return sheet.Table{Name: "Receipts", Rows: rows, Columns: []string{"number", "kind", "reason", "corrects",
 		"issued_at", "event", "event_starts", "order", "code", "seller", "seller_tax_id", "mode", "currency", "sold_by",
-		"tax_percent", "net", "tax", "gross"}}
+		"tax_percent", "net", "tax", "gross", "vouchers"}}
 }
 
 func modeName(test bool) string {

@@ -35,6 +35,7 @@ var (
 	CommandIdempotency   = define("command idempotency")
 	OperationIdempotency = define("operation idempotency")
 	DateIdempotency      = define("date idempotency") // of a wish that is tried on several dates
+	CreditOrderID        = define("credit order id")
 	ScanID               = define("scan id")
 	RehearsalID          = define("rehearsal id")
 )
@@ -110,6 +111,8 @@ var (
 var (
 	ShowAccountSecret  = define("show account secret") // for Account, AccountInShow and Trait
 	TicketSigningSeed  = define("ticket signing seed")
+	VoucherKey         = define("voucher key")
+	VoucherCode        = define("voucher code")
 	BallotSecret       = define("ballot secret") // the randomness of a ballot without a beacon
 	TestProviderSecret = define("test provider secret")
 	SimulatedEntrant   = define("simulated entrant")

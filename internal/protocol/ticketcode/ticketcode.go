@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // Ticket is the data encoded in a ticket's QR code.
@@ -74,6 +75,12 @@ func NewSigner(seed []byte) (*Signer, error) {
 
 // Public returns the key that scanners need.
 func (s *Signer) Public() ed25519.PublicKey { return s.key.Public().(ed25519.PublicKey) }
+
+// VoucherKey returns the key of the codes in a voucher shop: see package voucher.
+func (s *Signer) VoucherKey(shop holdfast.EventID) []byte {
+	key := hashdomain.VoucherKey.MAC(s.key.Seed(), binary.BigEndian.AppendUint32(nil, uint32(shop)))
+	return key[:]
+}
 
 // Format implements fmt.Formatter, so that printing a Signer never reveals its private key.
 func (s *Signer) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(ticket signer)")) }

@@ -123,7 +123,12 @@ func fill(v reflect.Value, random *rand.Rand, empty float64, objects []any) {
 	}
 	switch p := v.Addr().Interface().(type) {
 	case *eventspec.Spec:
-		*p = rapid.Custom(spectest.Any).Example(int(random.Int32()))
+		seed := int(random.Int32())
+		generate := spectest.Any
+		if seed%16 == 0 {
+			generate = spectest.VoucherShop
+		}
+		*p = rapid.Custom(generate).Example(seed)
 		return
 	case *eventspec.Show:
 		*p = showOf(rapid.Custom(spectest.Any).Example(int(random.Int32())))

@@ -191,9 +191,14 @@ func NewFullShop(t *testing.T, file string) *FullShop {
 func (s *FullShop) effectHandlers(g *Cluster) map[holdfast.EffectKind]paymentworker.EffectHandler {
 	t := s.T
 	reader := ordersummary.NewOrderReader(g.Client)
-	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: reader, PersonalData: person.StoreOf(g.Client),
+	config := mail.ReceiptsConfig{Orders: reader, PersonalData: person.StoreOf(g.Client),
 		Vault: s.Vault, Sender: s, OrderLink: Secrets.OrderPath, PaymentLinkPath: Secrets.PaymentLinkPath, BounceKeys: Secrets.BounceKeys,
-		FriendLinks: Secrets})
+		FriendLinks: Secrets}
+	withoutCodes, err := mail.NewReceipts(config)
+	must(t, err)
+	config.Signer, err = Secrets.TicketSigner(t.Context(), g.Client)
+	must(t, err)
+	withCodes, err := mail.NewReceipts(config)
 	must(t, err)
 	receiver := httptest.NewServer(s)
 	t.Cleanup(receiver.Close)
@@ -208,6 +213,10 @@ func (s *FullShop) effectHandlers(g *Cluster) map[holdfast.EffectKind]paymentwor
 	return map[holdfast.EffectKind]paymentworker.EffectHandler{
 		holdfast.EffectNotify: hooks.Handle,
 		holdfast.EffectReceipt: func(ctx context.Context, e holdfast.Effect) error {
+			receipts := withoutCodes // PDFs would slow down the tests of long histories
+			if event, err := g.Client.Event(ctx, e.Event); err == nil && event.Spec.Vouchers.Enabled {
+				receipts = withCodes
+			}
 			for {
 				refunds, err := refundsIn(ctx, g, e)
 				if err == nil {

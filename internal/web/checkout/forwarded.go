@@ -121,6 +121,8 @@ type ForwardedResponse struct {
 	TicketCodes  []string     `json:"ticket_codes,omitempty"` // "" for a ticket that is not valid
 	Wallets      []string     `json:"wallets,omitempty"`      // those for which passes can be signed
 	Pass         []byte       `json:"pass,omitempty"`
+
+	VoucherOfCode string `json:"voucher_of_code,omitempty"` // its holdfast.TicketID; empty if there is none
 }
 
 func messageOf(a Attempt) attemptMessage {
@@ -170,6 +172,8 @@ type OrderRequest struct {
 	Order holdfast.OrderID
 	Pass  *PassRequest // asks SignTickets for one pass instead of the codes
 	Email string       // the new address, for ChangeEmail
+	// VoucherCode asks SignTickets for the voucher of Event that has this code, instead of about an order.
+	VoucherCode string
 }
 
 // PassRequest names a pass for a wallet.
@@ -186,11 +190,14 @@ type orderMessage struct {
 	Order string       `json:"order"`
 	Pass  *PassRequest `json:"pass,omitempty"`
 	Email string       `json:"email,omitempty"`
+
+	VoucherCode string `json:"voucher_code,omitempty"`
 }
 
 // SignTickets returns a response with TicketCodes and Wallets, or with Pass if that was asked for.
 func (c *ForwardedPayments) SignTickets(ctx context.Context, asked OrderRequest) (r ForwardedResponse, err error) {
-	err = c.call(ctx, ActionTickets, orderMessage{Event: uint32(asked.Event), Order: asked.Order.String(), Pass: asked.Pass}, &r)
+	message := orderMessage{Event: uint32(asked.Event), Order: asked.Order.String(), Pass: asked.Pass, VoucherCode: asked.VoucherCode}
+	err = c.call(ctx, ActionTickets, message, &r)
 	return r, err
 }
 
@@ -218,7 +225,7 @@ func ReadOrderRequest(r *http.Request, keys mac.Keys, now time.Time) (OrderReque
 		return OrderRequest{}, apierror.Invalid("body", "this is not a request about an order")
 	}
 	order, err := holdfast.ParseOrderID(message.Order)
-	return OrderRequest{holdfast.EventID(message.Event), order, message.Pass, message.Email}, err
+	return OrderRequest{holdfast.EventID(message.Event), order, message.Pass, message.Email, message.VoucherCode}, err
 }
 
 // readSigned returns the body of a request that another frontend has signed.

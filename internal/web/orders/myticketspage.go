@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/store/person"
@@ -150,6 +151,9 @@ func myOrderView(p *server.PageRequest, link ticketLink, tickets []page.Ticket, 
 	order := page.MyOrder{Link: page.Link{Text: l.Text("Ticket sent to you"), URL: link.path("")}}
 	if slices.ContainsFunc(tickets, func(t page.Ticket) bool { return t.Code != "" }) {
 		order.Files = []page.Link{{Text: l.Text("Tickets"), URL: link.path("/tickets.pdf")}}
+		if p.Event.Spec().Vouchers.Enabled {
+			order.Files[0].Text = ticket.VoucherName(link.order.SaleKind, l)
+		}
 	}
 	if link.only != 0 {
 		return order

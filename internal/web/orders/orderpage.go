@@ -55,7 +55,7 @@ func (s *Service) orderPage(r *server.Request, link ticketLink) error {
 	p.view = page.OrderView{
 		Frame:           p.request.Frame,
 		ForStaff:        link.ofStaff,
-		IsPaidElsewhere: p.purchase.IsPaidElsewhere(),
+		IsPaidElsewhere: p.purchase.IsPaidElsewhere() || link.order.SaleKind == holdfast.SoldAsCredit,
 		Order:           p.purchase.ID,
 		Code:            p.purchase.Code,
 		State:           pageState(link.purchase),
@@ -251,7 +251,7 @@ func (p *purchasePage) transactions() (all []page.Transaction) {
 		}
 	}
 	for _, paid := range p.purchase.Payments() {
-		if paid.AmountMinor > 0 && !paid.Reversed {
+		if paid.AmountMinor > 0 && !paid.Reversed && p.link.order.SaleKind != holdfast.SoldAsCredit {
 			add(paid.At.UnixMilli(), paymentTexts[paid.Method], paid.AmountMinor)
 		}
 	}

@@ -39,6 +39,8 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("GET /o/{order}/pass", server.Visit, s.withTickets(s.walletPass))
 	routes.Add("GET /o/offline.js", server.Visit, s.offlineWorker)
 	routes.Add("POST /o/{order}/email", server.Visit, s.WithOrder(s.emailOrderForm))
+	routes.Add("GET /e/{event}/balance", server.Visit, s.balancePage)
+	routes.Add("POST /e/{event}/balance", server.Visit, server.Form(s.balanceForm))
 	routes.Add("GET /e/{event}/unsubscribe", server.Visit, s.unsubscribePage)
 	routes.Add("POST /e/{event}/unsubscribe", server.Visit, server.Form(s.unsubscribeForm))
 	routes.Add("POST /o/{order}/return", server.Visit, s.withBuyersLink(s.returnOrderForm))

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
@@ -38,6 +39,7 @@ type Config struct {
 	Checkout *checkout.Service // knows whether an unpaid order can still be paid
 	SignIn   *signin.Service
 	Mailer   *mailer.Mailer
+	Codes    *codecheck.Checker // limits the guessing of voucher codes
 
 	Printer          *ticket.Printer
 	Wallets          *wallet.Keys

@@ -97,6 +97,7 @@ func (s *Service) addToList(p *server.PageRequest, list *page.TicketList, part p
 		}
 		shown := describeTicket(p, t)
 		shown.IsTransferred = !part.holds(t.Ticket.Ticket)
+		shown.Voucher = present.Voucher(&part.order, t.Ticket.Ticket, p.Locale)
 		if !part.isLocked {
 			shown.Name = t.Name
 			shown.Change = s.changeLink(p, part.ticketLink, t.Ticket.Ticket)

@@ -188,6 +188,7 @@ func (s *Service) ticketsOf(
 	}
 	set := ticket.For(summary, shown, codes)
 	set.Brand = b
+	set.ShopURL = s.cfg.PublicURL
 	set.Image = func() ([]byte, error) {
 		image, _, err := r.Event.Image(r.Context(), s.cfg.Client)
 		return image, err
@@ -234,11 +235,19 @@ func (s *Service) ticketCodes(
 		for i, t := range o.Tickets {
 			codes[i] = ticket.Code(s.ticketSigner, o, t)
 		}
-		return codes, s.cfg.Wallets.Configured(event.Spec.Organization, s.cfg.Now()), nil
+		if !event.Spec.Vouchers.Enabled {
+			wallets = s.cfg.Wallets.Configured(event.Spec.Organization, s.cfg.Now())
+		}
+		return codes, wallets, nil
 	}
 	signed, err := s.askPaymentFrontend(ctx, checkout.OrderRequest{Event: event.ID, Order: o.ID})
 	if err != nil || len(signed.TicketCodes) != len(codes) {
 		return nil, nil, errNoTicketCodes
+	}
+	if event.Spec.Vouchers.Enabled {
+		if err := s.checkSameVersions(ctx, o); err != nil {
+			return nil, nil, err
+		}
 	}
 	for i, t := range o.Tickets {
 		if !t.Valid() {
@@ -246,7 +255,7 @@ func (s *Service) ticketCodes(
 		}
 		// The payment frontend has read the order later. If its address was changed in between, the link with which
 		// it was opened here must not get the new codes.
-		if parsed, ok := ticketcode.Parse(signed.TicketCodes[i]); !ok || parsed.Ticket.Version != t.Version {
+		if parsed, ok := ticketcode.Parse(signed.TicketCodes[i]); t.Voucher == nil && (!ok || parsed.Ticket.Version != t.Version) {
 			return nil, nil, errNoTicketCodes
 		}
 		codes[i] = signed.TicketCodes[i]
@@ -274,6 +283,9 @@ func (s *Service) signTickets(r *server.Request) error {
 	asked, err := s.readForwarded(r)
 	if err != nil {
 		return err
+	}
+	if asked.VoucherCode != "" {
+		return s.findVoucherForEdge(r, asked.VoucherCode)
 	}
 	order, err := s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, asked.Order)
 	if err != nil {

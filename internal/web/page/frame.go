@@ -46,6 +46,7 @@ type Timer struct {
 	// Event is the event's name in URLs. If it is empty, the time is that to pay for an unpaid order.
 	Event    string
 	HasQueue bool
+	Vouchers bool   // what is reserved is no seat
 	Hold     string // the hold's id in the HTTP API; empty for the time to choose seats
 	// RemainingMs is 0 if there is no limit yet. The timer is then hidden until a script reserves seats.
 	RemainingMs int64
@@ -114,6 +115,7 @@ type EventHead struct {
 	Zone               *time.Location // the venue's time zone; nil means UTC
 	NoSeats            bool           // it has no numbered seats, so buyers choose from a list
 	Free               bool           // no ticket has a price
+	Vouchers           bool           // it sells gift vouchers
 	Cancelled          bool
 	PostponedFrom      string // the original start, formatted like When; empty unless postponed
 

@@ -51,7 +51,7 @@ type pageTemplate interface {
 // pageNames lists the pages. Each has a template of the same name.
 var pageNames = []string{
 	"list", "show", "event", "queue", "wish", "seats", "ticketlist", "checkout", "expired", "order", "change-ticket", "accept", "holder",
-	"payment-link", "bank-transfer",
+	"payment-link", "bank-transfer", "voucher-shop",
 	"verify", "change", "change-review",
 	"waitlist", "ballot", "find", "my-tickets", "draw", "confirm", "error",
 }
@@ -110,7 +110,7 @@ func parseTemplates(l *locale.Locale, a *assets) (map[string]pageTemplate, error
 		return t.Parse(a.insertURLs(l.Template(string(source))))
 	}
 	shared, err := parse(template.New("").Funcs(funcs(l)), "frame")
-	for _, name := range []string{"parts", "timer", "tickets", "wishparts"} {
+	for _, name := range []string{"parts", "timer", "tickets", "voucherparts", "wishparts"} {
 		if err == nil {
 			shared, err = parse(shared, name)
 		}

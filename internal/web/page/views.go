@@ -58,6 +58,7 @@ type ListView struct {
 	Months              []MonthLink
 	Earlier, Later      string // URLs of the pages before and after this one; empty if there is none
 	Organizers          []Link // to the programme of each organization, if there are several
+	VoucherShops        []Link
 }
 
 // MonthLink leads to the part of a programme that is in one month.
@@ -579,7 +580,8 @@ type Ticket struct {
 	IsTransferred bool // someone else holds it
 	// The links that add the ticket to a wallet; empty if that is not offered.
 	ApplePass, GooglePass string
-	Change                *Link // to the page on which it is transferred or returned; may be nil
+	Change                *Link    // to the page on which it is transferred or returned; may be nil
+	Voucher               *Voucher // nil for a ticket. A voucher has no QR code
 }
 
 // IsUsable reports whether the reader can use the ticket, once it has its code.

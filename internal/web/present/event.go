@@ -65,6 +65,7 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 	head.ContactEmail = spec.Details.Contact.Email
 	head.NoSeats = !spec.HasSeats()
 	head.Free = spec.IsFree()
+	head.Vouchers = spec.Vouchers.Enabled
 	head.Cancelled = spec.Status == eventspec.StatusCancelled
 	head.PostponedFrom = eventinfo.Date(spec.Postponed.FromMs, spec, p.Locale)
 	if image := spec.Details.Image; image.Width > 0 {

@@ -49,6 +49,10 @@ func (s *Service) eventPage(r *server.Request) error {
 	if e.IsPast() && e.Name == e.Spec.ShowName() && !r.URL.Query().Has("date") && s.redirectToShow(r, e.Name) {
 		return nil
 	}
+	if e.Spec.Vouchers.Enabled {
+		p := r.NewPage()
+		return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.VoucherShop(w, present.VoucherShop(p)) })
+	}
 	if mayShareEventPage(r) && r.Event.ArrivalSpike.Record(s.cfg.Now()) {
 		return r.SharedEventPage(s.writeEvent)
 	}

@@ -52,6 +52,7 @@ func (s *Service) programmePage(p *server.PageRequest) error {
 		p.Frame.Theme = p.BrandOf(organization).Look(p.Locale)
 		v.Frame = p.Frame
 	}
+	v.VoucherShops = voucherShopLinks(p, index)
 	v.Searchable = len(coming.events) > plainProgrammeMax || filter.search != "" || filter.month != ""
 	if filter.search != "" {
 		differs := func(e *holdfast.EventSummary) bool { return !filter.matches(p, e) }
@@ -77,6 +78,18 @@ func (s *Service) programmePage(p *server.PageRequest) error {
 		}
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.List(w, v) })
+}
+
+// voucherShopLinks returns the links to the voucher shops of the page's organization. A site with several organizations
+// has none on its home page.
+func voucherShopLinks(p *server.PageRequest, index *programmeIndex) (links []page.Link) {
+	organization := p.PathValue("organization")
+	for _, e := range index.voucherShops {
+		if e.Organization == organization || organization == "" && len(index.ofOrganization) <= 1 {
+			links = append(links, page.Link{Text: p.BrandOf(e.Organization).Text(p.Locale, cmp.Or(e.Title, e.Name)), URL: "/e/" + e.Name})
+		}
+	}
+	return links
 }
 
 // programmeOf returns an organization's programme. An organization has a page once it has published an event, and keeps

@@ -81,6 +81,7 @@ type programmeIndex struct {
 	ofOrganization map[string]*programme               // of each that has a published event in the listing
 	organizers     []string                            // the sorted names of those that have coming events
 	datesOf        map[string][]*holdfast.EventSummary // by the show's name, which the directory keeps unique
+	voucherShops   []*holdfast.EventSummary            // they are in no programme
 }
 
 func newProgrammeIndex(listing *eventcache.Listing, nowMs int64) *programmeIndex {
@@ -94,6 +95,10 @@ func newProgrammeIndex(listing *eventcache.Listing, nowMs int64) *programmeIndex
 			continue
 		}
 		byOrganization[e.Organization] = nil
+		if !e.VoucherShop.IsZero() {
+			x.voucherShops = append(x.voucherShops, e)
+			continue
+		}
 		if endsMs := cmp.Or(e.EndsMs, math.MaxInt64); endsMs > nowMs {
 			coming = append(coming, e)
 			x.untilMs = min(x.untilMs, endsMs)

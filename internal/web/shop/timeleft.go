@@ -34,7 +34,7 @@ func (s *Service) extend(r *server.Request, ref client.HoldRef) error {
 // zero value.
 // session is the status of their queue entry, or the zero value.
 func ShowTimer(p *server.PageRequest, h holdfast.Hold, session queue.Status) {
-	t := &page.Timer{Event: p.Event.Ref.Name, HasQueue: p.View.Event.Spec.Queue.Enabled}
+	t := &page.Timer{Event: p.Event.Ref.Name, HasQueue: p.View.Event.Spec.Queue.Enabled, Vouchers: p.View.Event.Spec.Vouchers.Enabled}
 	switch {
 	case !h.ID.IsZero():
 		t.Hold = h.ID.String()
