@@ -16,8 +16,14 @@ var GetCustomer = define[OrderRef, Customer](Row{Name: "getCustomer", Route: "GE
 type Customer struct {
 	Name  string `json:"name"`
 	Email string `json:"email"`
-	// Consent is the latest that they have given to marketing; absent if none.
+	// EmailConfirmedAt is when they first showed that the address is theirs; absent if they have not.
+	EmailConfirmedAt time.Time `json:"email_confirmed_at,omitzero"`
+	// "bounced" if an email to the address has failed within 90 days, or "complained" if it has reported one as spam.
+	EmailProblem string `json:"email_problem,omitempty"`
+	// Consent is the latest to marketing that counts or has counted; absent if none.
 	Consent *Consent `json:"consent,omitempty"`
+	// ConsentUnconfirmed says that the box for marketing was ticked with this purchase, and does not count yet.
+	ConsentUnconfirmed bool `json:"consent_unconfirmed,omitempty"`
 	// Spent has what their orders have earned after refunds, in each currency. Imported orders have earned nothing.
 	Spent []holdfast.Money `json:"spent"`
 	// Orders has those of the newest events first: at most 1,000, and HasMore says whether there are others.
@@ -43,21 +49,23 @@ type CustomerOrder struct {
 
 // Consent is an opt-in to marketing.
 type Consent struct {
-	At          time.Time `json:"at"`
-	Wording     string    `json:"wording"` // of the box that the buyer has ticked, in their language
-	Event       string    `json:"event"`
-	WithdrawnAt time.Time `json:"withdrawn_at,omitzero"`
+	At      time.Time `json:"at"`
+	Wording string    `json:"wording"` // of the box that the buyer has ticked, in their language
+	Event   string    `json:"event"`   // empty if it was given without a purchase
+	// ConfirmedAt is when the owner of the address confirmed it. v0.1.0 did not ask for that.
+	ConfirmedAt time.Time `json:"confirmed_at,omitzero"`
+	WithdrawnAt time.Time `json:"withdrawn_at,omitzero"` // a report of spam is a withdrawal too
 }
 
-// WithdrawConsent records that the buyer of an order wants no marketing, on all their orders. A later purchase can give a new
+// WithdrawConsent records that the buyer of an order wants no marketing from the organization. Only they can give a new
 // consent. It is safe to repeat.
 var WithdrawConsent = define[OrderRef, Customer](Row{Name: "withdrawConsent", Route: "POST /events/{event}/orders/{order}/unsubscribe",
 	Roles: Owners.And(holdfast.RoleBoxOffice, holdfast.RoleSupport), Command: "order unsubscribe", Needs: MasterKeys,
 	Summary: "Withdraw a buyer's consent to marketing",
 })
 
-// ExportMailingList downloads each email address whose consent to marketing is not withdrawn, once. It has the time and the wording
-// of the latest consent, and a link with which the buyer can withdraw it. It reads all orders of the events that have asked.
+// ExportMailingList downloads each email address whose consent to marketing stands, once. It has the proof of the latest consent, and
+// a link with which the customer can withdraw it. Addresses that have bounced within 90 days are left out.
 var ExportMailingList = define[MailingListRequest, File](Row{Name: "exportMailingList", Route: "GET /mailing-list",
 	Roles: Owners, Command: "report mailing-list", Needs: MasterKeys | Secret,
 	Summary: "Download all buyers who have agreed to marketing",

@@ -101,4 +101,6 @@ type PaymentLink struct {
 	RemainingMs int64  `json:"remaining_ms,omitempty"`
 	Name        string `json:"name,omitempty"`
 	Email       string `json:"email,omitempty"`
+	// "bounced" if an email to the address has failed within 90 days, or "complained" if it has reported one as spam.
+	EmailProblem string `json:"email_problem,omitempty"`
 }

@@ -33,7 +33,9 @@ func init() {
 	onSite["waitlist's confirmation link"] = waitlistConfirmation
 	onSite["waitlist's offer link"] = waitlistOffer
 	onSite["payment link"] = paymentLink
+	onSite["subscribe link"] = subscribeLink
 	onSite["unsubscribe link"] = unsubscribeLink
+	onSite["mailing list's link"] = mailingListLink
 	onSite["order link"] = orderLink
 	onSite["link on My tickets"] = foundLink
 	onSite["link to My tickets"] = myTicketsLink
@@ -372,6 +374,32 @@ func waitlistConfirmation(s *site) credential {
 		works:   e.confirms,
 		never:   map[string]func() bool{"another event": func() bool { return s.newSoldOut().confirms(e.confirmation) }},
 		endings: s.onlyNewSecret(),
+	}
+}
+
+func subscribeLink(s *site) credential {
+	p := s.buy()
+	e, err := s.client.Event(s.Context(), client.Named(p.event))
+	must(s, err)
+	token := s.tokenOf(s.secrets.SubscribePath(e.EventRef, p.id))
+	opens := func(path, token string) bool { return s.newBrowser().get(path + "?t=" + url.QueryEscape(token)).ok() }
+	return credential{
+		secret:  token,
+		works:   func(secret string) bool { return opens("/e/"+p.event+"/subscribe", secret) },
+		never:   map[string]func() bool{"the order": func() bool { return opens("/api/v1/orders/"+p.id.String(), token) }},
+		endings: map[string]func(){"a new secret": s.replaceSecret},
+	}
+}
+
+func mailingListLink(s *site) credential {
+	p := s.buy()
+	token := s.tokenOf(s.secrets.LeaveListPath("acme", holdfast.EmailHash(p.id)))
+	opens := func(path, token string) bool { return s.newBrowser().get(path + "?t=" + url.QueryEscape(token)).ok() }
+	return credential{
+		secret:  token,
+		works:   func(secret string) bool { return opens("/unsubscribe", secret) },
+		never:   map[string]func() bool{"an order": func() bool { return opens("/api/v1/orders/"+p.id.String(), token) }},
+		endings: map[string]func(){"a new secret": s.replaceSecret},
 	}
 }
 

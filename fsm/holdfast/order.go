@@ -74,7 +74,8 @@ type Order struct {
 	// buyer has bounced or was dead-lettered since then.
 	EmailRound  uint16 `cbor:",omitzero"`
 	EmailFailed bool   `cbor:",omitzero"`
-	// ConsentWithdrawnAt is when the buyer said that they want no marketing; zero if they have not.
+	// ConsentWithdrawnAt is when the buyer said that they want no marketing, if that was before the upgrade from v0.1.0.
+	// Later withdrawals are in the record of the customer: see organizer.GetCustomer.
 	ConsentWithdrawnAt time.Time `cbor:",omitzero"`
 
 	LogPosition LogPosition `cbor:"-"`

@@ -353,9 +353,23 @@ var accessTable = map[string]access{
 		signedIn: refused(404),
 		form:     noFields,
 	},
-	"GET /e/{event}/balance":     everybody(own(303)),
-	"POST /e/{event}/balance":    {stranger: refused(403), other: refused(404), signedIn: refused(404), form: noFields}, // it sells tickets
-	"GET /e/{event}/unsubscribe": everybody(refused(404)),                                                               // no credential but its own link opens it
+	"GET /e/{event}/balance":  everybody(own(303)),
+	"POST /e/{event}/balance": {stranger: refused(403), other: refused(404), signedIn: refused(404), form: noFields}, // it sells tickets
+	"GET /unsubscribe":        everybody(refused(404)),
+	"POST /unsubscribe": {
+		stranger: refused(403),
+		other:    refused(404),
+		signedIn: refused(404),
+		form:     noFields,
+	},
+	"GET /e/{event}/subscribe": everybody(refused(404)),
+	"POST /e/{event}/subscribe": {
+		stranger: refused(403),
+		other:    refused(404),
+		signedIn: refused(404),
+		form:     noFields,
+	},
+	"GET /e/{event}/unsubscribe": everybody(refused(404)), // no credential but its own link opens it
 	"POST /e/{event}/unsubscribe": {
 		stranger: refused(403),
 		other:    refused(404),
@@ -426,6 +440,18 @@ var accessTable = map[string]access{
 		body:     paymentOf,
 	},
 	"POST " + checkout.ForwardingPath + checkout.ActionTickets: {
+		stranger: refused(401),
+		other:    refused(401),
+		signedIn: refused(401),
+		body:     paymentOf,
+	},
+	"POST " + checkout.ForwardingPath + checkout.ActionSubscribe: {
+		stranger: refused(401),
+		other:    refused(401),
+		signedIn: refused(401),
+		body:     paymentOf,
+	},
+	"POST " + checkout.ForwardingPath + checkout.ActionLeaveList: {
 		stranger: refused(401),
 		other:    refused(401),
 		signedIn: refused(401),

@@ -5,14 +5,12 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -304,50 +302,18 @@ func TestTurnstilesGetExactCodesAndGiveTheirScans(t *testing.T) {
 	c.wantScan("40003", "welcome")
 }
 
-func TestCampaignsAndConsent(t *testing.T) {
+func TestCampaigns(t *testing.T) {
 	c := newClub(t)
-	buy := func(link, address, consent string) string {
+	buy := func(link, address string) string {
 		b := webtest.NewBrowser(t)
 		b.Get(c.Frontend, "/e/first"+link).Want(200)
-		return c.BuyAs(b, 1, checkouthttp.CheckoutRequest{Email: address, Name: "Ada", Answers: map[string]string{"news": consent}})
+		return c.BuyAs(b, 1, checkouthttp.CheckoutRequest{Email: address, Name: "Ada"})
 	}
-	first := buy("?utm_source=Insta&utm_campaign=spring+sale&x=1", "ada@example.org", "yes")
-	buy("?utm_campaign=Spring%20Sale&utm_source=insta", "ada@example.org", "yes")
-	ben := buy("", "ben@example.org", "yes")
-	buy("?utm_source=%3Dpaper", "cleo@example.org", "")
+	buy("?utm_source=Insta&utm_campaign=spring+sale&x=1", "ada@example.org")
+	buy("?utm_campaign=Spring%20Sale&utm_source=insta", "ada@example.org")
+	ben := buy("", "ben@example.org")
+	buy("?utm_source=%3Dpaper", "cleo@example.org")
 	c.api("POST", "/orders/"+ben+"/refunds", organizer.RefundRequest{All: true}).Want(200)
 	c.Owner.Get(c.Frontend, "/dashboard/events/first/reports/campaigns.csv").
 		WantText("insta,,spring sale,,,2,2,eur,60.00", "'=paper,,,,,1,1,eur,30.00", "(none),,,,,1,0,eur,0.00")
-
-	list := func() webtest.Response {
-		return c.Owner.Get(c.Frontend, "/dashboard/organization/mailing-list?format=csv").Want(200)
-	}
-	if a := list().WantText("ada@example.org,Ada,en,"+time.Now().UTC().Format(time.DateOnly), "Send me news,first,", "ben@"); a.Has("cleo") || bytes.Count(a.Body, []byte("ada@")) != 1 {
-		t.Errorf("the list is %s", a.Body)
-	}
-	// The link of the first purchase also withdraws the later consent.
-	visitor := webtest.NewBrowser(t)
-	link := visitor.Get(c.Frontend, c.Link(first)).Find(`href="(/e/first/unsubscribe[^"]+)"`)
-	visitor.Get(c.Frontend, link+"x").Want(404)
-	visitor.Get(c.Frontend, link).Want(200)
-	list().WantText("ada@")
-	path, token, _ := strings.Cut(link, "?t=")
-	visitor.Form(c.Frontend, link, path, url.Values{"t": {token}}).WantRedirect("/e/first")
-	list().WantText("ben@").WantNoText("ada@")
-	visitor.Get(c.Frontend, c.Link(first)).WantNoText("/unsubscribe")
-	c.Owner.Get(c.Frontend, "/dashboard/events/first/orders/"+first+"/customer").WantText("Withdrawn on", "Send me news")
-	// Staff correct his address, and then he does.
-	c.api("POST", "/orders/"+ben+"/buyer", organizer.BuyerChange{Email: "ben@example.com"}).Want(200)
-	order := webtest.MustOrder(t, ben)
-	contact, err := c.Vault.ChangeEmail(t.Context(), c.Cluster.Client, c.Dates[0], order, email.MustParse("ben@example.net"))
-	if err == nil {
-		err = c.Cluster.Client.EmailOrder(t.Context(), c.Dates[0], order, contact)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	list().WantText("ben@example.net").WantNoText("ben@example.org")
-	c.api("POST", "/orders/"+ben+"/unsubscribe", nil).Want(200).WantText("withdrawn_at")
-	buy("", "ada@example.org", "yes")
-	list().WantText("ada@").WantNoText("ben@")
 }

@@ -1266,7 +1266,7 @@ paths:
     post:
       operationId: withdrawConsent
       summary: "Withdraw a buyer's consent to marketing"
-      description: "It records that the buyer of an order wants no marketing, on all their orders. A later purchase can give a new consent. It is safe to repeat. Roles: owner, box-office, support. Command: holdfast order unsubscribe."
+      description: "It records that the buyer of an order wants no marketing from the organization. Only they can give a new consent. It is safe to repeat. Roles: owner, box-office, support. Command: holdfast order unsubscribe."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -1905,7 +1905,7 @@ paths:
     get:
       operationId: exportMailingList
       summary: "Download all buyers who have agreed to marketing"
-      description: "It downloads each email address whose consent to marketing is not withdrawn, once. It has the time and the wording of the latest consent, and a link with which the buyer can withdraw it. It reads all orders of the events that have asked. Roles: owner. Command: holdfast report mailing-list."
+      description: "It downloads each email address whose consent to marketing stands, once. It has the proof of the latest consent, and a link with which the customer can withdraw it. Addresses that have bounced within 90 days are left out. Roles: owner. Command: holdfast report mailing-list."
       parameters:
         - {name: format, in: query, required: false, description: "csv, xlsx, or json, which is the default", schema: {type: string}}
       responses:
@@ -2926,8 +2926,9 @@ components:
       properties:
         at: {type: string, format: date-time}
         wording: {type: string, description: 'of the box that the buyer has ticked, in their language'}
-        event: {type: string}
-        withdrawn_at: {type: string, format: date-time}
+        event: {type: string, description: empty if it was given without a purchase}
+        confirmed_at: {type: string, format: date-time, description: confirmed_at is when the owner of the address confirmed it. v0.1.0 did not ask for that.}
+        withdrawn_at: {type: string, format: date-time, description: a report of spam is a withdrawal too}
       type: object
       required: [at, wording, event]
       description: Consent is an opt-in to marketing.
@@ -2971,7 +2972,10 @@ components:
       properties:
         name: {type: string}
         email: {type: string}
-        consent: {$ref: '#/components/schemas/Consent', description: consent is the latest that they have given to marketing; absent if none.}
+        email_confirmed_at: {type: string, format: date-time, description: email_confirmed_at is when they first showed that the address is theirs; absent if they have not.}
+        email_problem: {type: string, description: '"bounced" if an email to the address has failed within 90 days, or "complained" if it has reported one as spam.'}
+        consent: {$ref: '#/components/schemas/Consent', description: consent is the latest to marketing that counts or has counted; absent if none.}
+        consent_unconfirmed: {type: boolean, description: 'consent_unconfirmed says that the box for marketing was ticked with this purchase, and does not count yet.'}
         spent: {items: {$ref: '#/components/schemas/Money'}, type: array, description: 'spent has what their orders have earned after refunds, in each currency. Imported orders have earned nothing.'}
         orders: {items: {$ref: '#/components/schemas/CustomerOrder'}, type: array, description: 'orders has those of the newest events first: at most 1,000, and has_more says whether there are others.'}
         has_more: {type: boolean}
@@ -4301,6 +4305,7 @@ components:
         remaining_ms: {type: integer}
         name: {type: string}
         email: {type: string}
+        email_problem: {type: string, description: '"bounced" if an email to the address has failed within 90 days, or "complained" if it has reported one as spam.'}
       type: object
       required: [hold, event, state, amount, sent_at, emails]
       description: PaymentLink lets its holder pay for one hold, and do nothing else.

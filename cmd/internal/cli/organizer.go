@@ -91,7 +91,7 @@ func (a *App) Organizer(cmd *cobra.Command, organization string) (organizer.Call
 		}
 		cfg.OrderPath = secrets.StaffOrderPath
 		cfg.PaymentLinkPath = secrets.PaymentLinkPath
-		cfg.UnsubscribePath = secrets.UnsubscribePath
+		cfg.LeaveListPath = secrets.LeaveListPath
 		cfg.Signer = func(ctx context.Context) (*ticketcode.Signer, error) { return secrets.TicketSigner(ctx, c) }
 	}
 	return operation.New(cfg).AsOperator(organization), nil // it opens no clients, and so needs no Close

@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -138,7 +139,11 @@ func drawImport(w io.Writer, r organizer.ImportResult) {
 		fmt.Fprintf(w, "column %s\t%q\n", field, r.Columns[field])
 	}
 	if len(r.UnusedColumns) > 0 {
-		fmt.Fprintf(w, "unused columns\t%q\n", r.UnusedColumns)
+		var quoted []string
+		for _, heading := range r.UnusedColumns {
+			quoted = append(quoted, strconv.Quote(heading))
+		}
+		console.Row(w, "unused columns", strings.Join(quoted, ", "))
 	}
 	if r.Remembered != nil {
 		drawImportAnswers(w, r.Remembered)

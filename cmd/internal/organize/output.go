@@ -8,20 +8,17 @@ import (
 	"io"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
 )
 
 // This file prints responses. -o json prints them as the HTTP API sends them. For people, the first of these applies: the
-// columns that the row names, the screen of the response's type, a table of all fields of a list's items, and one line
-// for each field.
+// columns that the row names, the screen of the response's type, a table of all fields of a list's items, and
+// drawFields.
 
 // screens has the functions that draw the responses that need more than a table.
 var screens = map[reflect.Type]func(io.Writer, any){}
@@ -126,9 +123,7 @@ func (a answer) Table(w io.Writer) {
 	case items.IsValid():
 		drawTable(w, allColumns(items.Type().Elem()), items)
 	default:
-		for _, column := range allColumns(value.Type()) {
-			console.Row(w, strings.ReplaceAll(column.name, "_", "-"), cell(value.FieldByIndex(column.index)))
-		}
+		drawFields(w, value)
 	}
 }
 
@@ -214,38 +209,4 @@ func drawTable(w io.Writer, columns []column, items reflect.Value) {
 		}
 		console.Row(w, cells...)
 	}
-}
-
-// cell returns a value as one line of text.
-func cell(value reflect.Value) string {
-	value = reflect.Indirect(value)
-	if !value.IsValid() {
-		return ""
-	}
-	switch v := value.Interface().(type) {
-	case time.Time:
-		return formatTime(v)
-	case holdfast.Money:
-		return console.Money(v)
-	case bool:
-		return console.YesNo(v)
-	case []string:
-		return strings.Join(v, " ")
-	case []organizer.TicketSeat:
-		return console.SeatList(v)
-	case []organizer.Seat:
-		return console.SeatList(v)
-	case string:
-		if strings.ContainsAny(v, "\n\t") {
-			return strconv.Quote(v)
-		}
-	}
-	return fmt.Sprintf("%+v", value.Interface())
-}
-
-func formatTime(t time.Time) string {
-	if t.IsZero() {
-		return ""
-	}
-	return t.UTC().Format(time.RFC3339)
 }

@@ -37,6 +37,9 @@ func drawPaymentLink(w io.Writer, l organizer.PaymentLink) {
 	console.Row(w, "state", l.State)
 	console.Row(w, "amount", console.Money(l.Amount))
 	console.Row(w, "emails", l.Emails)
+	if l.EmailProblem != "" {
+		console.Row(w, "email-problem", l.EmailProblem)
+	}
 	for _, seat := range l.Seats {
 		console.Row(w, "seat", seat)
 	}
@@ -51,6 +54,10 @@ func drawPaymentLink(w io.Writer, l organizer.PaymentLink) {
 func drawPaymentLinks(w io.Writer, list organizer.PaymentLinks) {
 	console.Row(w, "HOLD", "STATE", "AMOUNT", "EMAIL", "LINK OR ORDER")
 	for _, l := range list.Links {
-		console.Row(w, l.Hold, l.State, console.Money(l.Amount), cmp.Or(l.Email, "-"), cmp.Or(l.URL, l.Order, "-"))
+		address := cmp.Or(l.Email, "-")
+		if l.EmailProblem != "" {
+			address += " (" + l.EmailProblem + ")"
+		}
+		console.Row(w, l.Hold, l.State, console.Money(l.Amount), address, cmp.Or(l.URL, l.Order, "-"))
 	}
 }

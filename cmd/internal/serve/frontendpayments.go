@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/store/customer"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/reachability"
@@ -206,12 +207,15 @@ func (f *frontendFlags) startVoucherWorker(ctx context.Context, c *client.Client
 	}, nil
 }
 
-// startSweeper erases the personal data of visitors who did not buy, until stop is called.
+// startSweeper erases the personal data of visitors who did not buy, and converts the consents of v0.1.0, until stop is called.
 func (f *frontendFlags) startSweeper(ctx context.Context, c *client.Client) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	sweeper := person.Sweeper{Client: c, Logger: f.Logger}
 	var running sync.WaitGroup
 	running.Go(func() { sweeper.Run(ctx) })
+	if f.Persons != nil {
+		running.Go(func() { customer.Store{Client: c, Vault: f.Persons}.RunConversion(ctx, f.Logger) })
+	}
 	return func() {
 		cancel()
 		running.Wait()
@@ -308,6 +312,8 @@ func (f *frontendFlags) effectHandlers(
 			return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
 		},
 		FriendLinks:     f.Secret,
+		SubscribePath:   f.Secret.SubscribePath,
+		Customers:       customer.Store{Client: c, Vault: f.Persons},
 		BounceKeys:      f.Secret.BounceKeys,
 		PublicURL:       f.PublicURL,
 		PaymentLinkPath: f.Secret.PaymentLinkPath,

@@ -22,6 +22,7 @@ type messageView struct {
 	Letter
 	Look         lookView
 	Signature    string
+	OptIn        *optInView  // may be nil
 	Lists        []listView  // what has changed
 	TransferQR   string      // URL of the QR code for a banking app; may be empty
 	Dates        []*dateView // the one that the email is about, and then the purchase's others; may be empty
@@ -314,6 +315,7 @@ func compose(
 	}
 	v := newMessageView(data, name, tr)
 	v.Buttons = []brand.Link{{Text: tr.Text(texts.linkText), URL: data.link}}
+	v.OptIn = data.optIn
 	v.Footnote = tr.Text(
 		"You are receiving this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.")
 	for _, paragraph := range texts.paragraphs {

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/mac"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/store/customer"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
@@ -38,6 +39,10 @@ type ReceiptsConfig struct {
 	PublicURL   string
 	// PaymentLinkPath makes payment links, below PublicURL. If nil, they are not emailed.
 	PaymentLinkPath func(holdfast.EventRef, holdfast.HoldID) string
+	// SubscribePath makes the link that confirms a consent to marketing, below PublicURL. It needs Customers. If nil, no consent
+	// from a checkout counts.
+	SubscribePath func(holdfast.EventRef, holdfast.OrderID) string
+	Customers     customer.Store
 	// BounceKeys sign the Origin of each email. If nil, bounces and complaints cannot be traced.
 	BounceKeys func() mac.Keys
 	// Signer signs the tickets that are attached. If nil, none are.
@@ -201,6 +206,7 @@ func (r *Receipts) aboutTickets(ctx context.Context, reason holdfast.Notificatio
 		}
 		data.withdrawn = append(data.withdrawn, withdrawn...)
 	}
+	data.optIn = r.followUpConsent(ctx, reason, data, to, l)
 	message, ok, err = compose(data, reason, to.Name, l)
 	if err == nil && ok && slices.Contains(reasonsWithTickets, reason) {
 		var sets []ticket.Set
@@ -367,6 +373,7 @@ type messageData struct {
 	linkTo    func(*ordersummary.Summary) string
 	documents map[holdfast.OrderID][]holdfast.Receipt // invoices and their credit notes, if they are open or attached
 	withdrawn []eventinfo.CalendarEntry               // those for which the buyer has no ticket any more
+	optIn     *optInView                              // may be nil
 }
 
 // newMessageData returns the data of an email about a purchase, or nil if none of its topics is true any more.

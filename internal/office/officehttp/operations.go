@@ -27,7 +27,7 @@ func (s *Service) newOperations() *operation.Service {
 	return operation.New(operation.Config{DataClient: s.cfg.Client, Identity: s.cfg.Identity, Vault: s.cfg.Persons,
 		PublicURL: s.cfg.PublicURL, Now: s.cfg.Now, OrderPath: s.cfg.Secret.StaffOrderPath, Printer: s.cfg.Printer,
 		PaymentLinkPath: s.cfg.Secret.PaymentLinkPath,
-		UnsubscribePath: s.cfg.Secret.UnsubscribePath,
+		LeaveListPath:   s.cfg.Secret.LeaveListPath,
 		Wallets:         s.cfg.Wallets,
 		ProbeDrand:      s.cfg.ProbeDrand,
 		Locale:          s.cfg.Locale, Brands: s.cfg.Brands, Webhooks: s.cfg.Webhooks, EmailInvitation: s.emailInvitation,

@@ -2,18 +2,14 @@ package operation
 
 import (
 	"cmp"
-	"maps"
-	"slices"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
-	"github.com/holdfast-db/holdfast/internal/protocol/conn"
-	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/customer"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
@@ -30,13 +26,39 @@ func (c *Call) customers() customer.Store {
 	return customer.Store{Client: c.DataClient, Vault: c.Vault, Now: c.Now}.ForStaff(c.author())
 }
 
-// consentOf returns nil unless the buyer gave their consent with this order, which is then the first of its purchase.
+// addRecordTo sets the consent of a customer, and what is known of their address. buyer is of any of their purchases.
+func (c *Call) addRecordTo(out *organizer.Customer, buyer person.Person) error {
+	name := c.Event.Spec.Organization
+	r, err := c.customers().Read(c, name, c.Vault.EmailHash(name, buyer.Email))
+	out.Consent = recordedConsent(&r)
+	out.EmailConfirmedAt = utcTime(r.ConfirmedMs)
+	out.EmailProblem = c.emailProblemOf(&r)
+	out.ConsentUnconfirmed = !r.IsSubscribed() && buyer.OwnConsent().AtMs > max(r.WithdrawnMs, r.ComplainedMs)
+	return err
+}
+
+// consentOf returns the box for marketing that was ticked with an order, which is then the first of its purchase, or nil.
 func consentOf(e *view.Event, o *report.Order) *organizer.Consent {
-	if o.Person.Consent.AtMs == 0 || person.BuyerOf(&o.Order).Hold != o.ID.Hold() {
+	ticked := o.Person.OwnConsent()
+	if ticked.AtMs == 0 || person.BuyerOf(&o.Order).Hold != o.ID.Hold() {
 		return nil
 	}
-	return &organizer.Consent{At: holdfast.WallTime(o.Person.Consent.AtMs).UTC(), Wording: o.Person.Consent.Wording, Event: e.Name,
-		WithdrawnAt: o.ConsentWithdrawnAt}
+	return &organizer.Consent{At: utcTime(ticked.AtMs), Wording: ticked.Wording, Event: e.Name, WithdrawnAt: o.ConsentWithdrawnAt}
+}
+
+func utcTime(ms int64) time.Time { return holdfast.WallTime(ms).UTC() }
+
+// recordedConsent returns nil if a record has no consent.
+func recordedConsent(r *customer.Record) *organizer.Consent {
+	if r.Consent.IsZero() {
+		return nil
+	}
+	out := &organizer.Consent{At: utcTime(r.Consent.GivenMs), Wording: r.Consent.Wording, Event: r.Consent.Event,
+		ConfirmedAt: utcTime(r.Consent.ConfirmedMs)}
+	if !r.IsSubscribed() {
+		out.WithdrawnAt = utcTime(max(r.WithdrawnMs, r.ComplainedMs))
+	}
+	return out
 }
 
 func withdrawConsent(c *Call, in *organizer.OrderRef) (none organizer.Customer, _ error) {
@@ -44,84 +66,48 @@ func withdrawConsent(c *Call, in *organizer.OrderRef) (none organizer.Customer, 
 	if err != nil {
 		return none, err
 	}
-	if err := person.WithdrawConsent(c, c.DataClient, c.Client, c.Event.Spec.Organization, o.EmailHash); err != nil {
+	if err := c.customers().Withdraw(c, c.Event.Spec.Organization, o.EmailHash); err != nil {
 		return none, err
 	}
 	return getCustomer(c, in)
 }
 
-// subscribersMax limits a mailing list, because it is made in memory.
-const subscribersMax = 1_000_000
-
 func exportMailingList(c *Call, in *organizer.MailingListRequest) (file organizer.File, _ error) {
 	format := cmp.Or(in.Format, sheet.JSON)
+	name := c.User.Organization
 	switch {
 	case sheet.ContentTypes[format] == "":
 		return file, apierror.Invalid("format", "use csv, xlsx or json")
 	case c.Vault == nil:
 		return file, errNoVault
-	case c.UnsubscribePath == nil:
+	case c.LeaveListPath == nil:
 		return file, apierror.Invalid("secret-file", "this needs the secret of the frontends, or holdfast login")
-	case c.User.Organization == "": // a consent is given to one organizer
+	case name == "": // a consent is given to one organizer
 		return file, apierror.Invalid("organization", "name one")
 	}
 	if err := c.beginExport(); err != nil {
 		return file, err
 	}
+	if err := c.customers().Convert(c); err != nil { // just after an upgrade, the list would be incomplete
+		return file, err
+	}
 	rows := func(yield func([]any, error) bool) {
-		all, err := c.subscribers()
-		if err != nil {
-			yield(nil, err)
-		}
-		for _, address := range slices.Sorted(maps.Keys(all)) {
-			s := all[address]
-			link := c.PublicURL + c.UnsubscribePath(s.event, s.order)
-			if s.WithdrawnAt.IsZero() && !yield([]any{address, s.name, s.language, s.At, s.Wording, s.Event, link}, nil) {
+		for s, err := range c.customers().Subscribers(c, name) {
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			var confirmedAt any = ""
+			if s.Consent.ConfirmedMs != 0 {
+				confirmedAt = utcTime(s.Consent.ConfirmedMs)
+			}
+			row := []any{s.Person.Email.String(), s.Person.Name, s.Person.Language, utcTime(s.Consent.GivenMs), s.Consent.Wording,
+				s.Consent.Event, c.PublicURL + c.LeaveListPath(name, s.Address), confirmedAt}
+			if !yield(row, nil) {
 				return
 			}
 		}
 	}
 	return TableFile("mailing-list", format, sheet.Table{Name: "Mailing list", Rows: rows,
-		Columns: []string{"email", "name", "language", "agreed_at_utc", "wording", "event", "unsubscribe_url"}}), nil
-}
-
-type subscriber struct {
-	organizer.Consent
-	name, language string
-	event          holdfast.EventRef
-	order          holdfast.OrderID
-}
-
-// subscribers returns the latest consent of each address, which may be withdrawn.
-func (c *Call) subscribers() (map[string]subscriber, error) {
-	all := map[string]subscriber{}
-	scope := func(before holdfast.EventID) query.EventsRequest {
-		return query.EventsRequest{Organization: c.User.Organization, Before: before}
-	}
-	isMarketing := func(q eventspec.Question) bool { return q.Kind == eventspec.AskMarketing }
-	for listed, err := range conn.EventsWithOrders(c, c.DataClient, query.EventsWithOrders, scope) {
-		var e view.Event
-		if err == nil {
-			e, err = c.DataClient.Event(c, listed.Ref())
-		}
-		if err != nil {
-			return nil, err
-		}
-		if e.Spec.IsRehearsal() || !slices.ContainsFunc(slices.Concat(e.Spec.Questions, e.Spec.RemovedQuestions), isMarketing) {
-			continue
-		}
-		for o, err := range report.Orders(c, c.DataClient, c.Vault, e.EventRef) {
-			if err == nil && len(all) == subscribersMax {
-				err = apierror.Invalid("", "a mailing list has at most %d addresses", subscribersMax)
-			}
-			if err != nil {
-				return nil, err
-			}
-			address := o.Person.Email.String()
-			if given := consentOf(&e, &o); given != nil && address != "" && given.At.After(all[address].At) {
-				all[address] = subscriber{*given, o.Person.Name, o.Person.Language, e.EventRef, o.ID}
-			}
-		}
-	}
-	return all, nil
+		Columns: []string{"email", "name", "language", "agreed_at_utc", "wording", "event", "unsubscribe_url", "confirmed_at_utc"}}), nil
 }

@@ -38,6 +38,9 @@ func getCustomer(c *Call, in *organizer.OrderRef) (out organizer.Customer, _ err
 		addToCustomer(&out, c.Event, &named)
 		return out, nil
 	}
+	if err := c.addRecordTo(&out, named.Person); err != nil {
+		return out, err
+	}
 	events, err := c.Vault.EventsOf(c, c.DataClient, named.Person.Email, query.EventsRequest{Organization: c.Event.Spec.Organization})
 	if err != nil {
 		return out, err
@@ -113,7 +116,4 @@ func addToCustomer(customer *organizer.Customer, e *view.Event, o *report.Order)
 		}
 	}
 	customer.Orders = append(customer.Orders, line)
-	if given := consentOf(e, o); given != nil && (customer.Consent == nil || given.At.After(customer.Consent.At)) {
-		customer.Consent = given
-	}
 }

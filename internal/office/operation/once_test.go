@@ -344,7 +344,7 @@ var withoutKey = []*organizer.Row{
 	organizer.UndoImport.Row,                               // see TestAnImportIsListedAndUndone
 	organizer.ImportTickets.Row,                            // see TestALaterFileAddsChangesAndCancels
 	organizer.AddToCodePool.Row, organizer.ImportScans.Row, // see TestTurnstilesGetExactCodesAndGiveTheirScans
-	organizer.WithdrawConsent.Row, // the shard keeps the first time
+	organizer.WithdrawConsent.Row, // a second withdrawal changes only its time
 	organizer.Redeliver.Row}       // the receiver knows a repeat by its id
 
 func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {

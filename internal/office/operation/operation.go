@@ -57,8 +57,8 @@ type Config struct {
 	Webhooks  webhook.Config  // its endpoints are not used
 	// PaymentLinkPath is clustersecret.Secrets.PaymentLinkPath. It is nil if OrderPath is.
 	PaymentLinkPath func(holdfast.EventRef, holdfast.HoldID) string
-	// UnsubscribePath is clustersecret.Secrets.UnsubscribePath. It is nil if OrderPath is.
-	UnsubscribePath func(holdfast.EventRef, holdfast.OrderID) string
+	// LeaveListPath is clustersecret.Secrets.LeaveListPath. It is nil if OrderPath is.
+	LeaveListPath func(organization string, address holdfast.EmailHash) string
 	// ProbeDrand is for eventcheck.Drand. It is nil outside a frontend.
 	ProbeDrand  func(context.Context) error
 	Payments    Payments

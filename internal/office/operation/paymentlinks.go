@@ -264,5 +264,10 @@ func (c *Call) showLink(link *holdfast.PaymentLink) (organizer.PaymentLink, erro
 	customer, _, err := c.Vault.LookupLinkRecipient(c, person.StoreOf(c.DataClient), c.Event.EventRef, link.Hold)
 	out.Name = customer.Name
 	out.Email = customer.Email.String()
+	if err != nil {
+		return out, err
+	}
+	problems, err := c.emailProblemsOfPersons([]person.Person{customer})
+	out.EmailProblem = problems[0]
 	return out, err
 }

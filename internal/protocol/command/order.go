@@ -145,8 +145,8 @@ func validMethod(method holdfast.PaymentMethod) error {
 	return inRange("by", method, 0, holdfast.ByBankTransfer)
 }
 
-// WithdrawConsent records that the buyer of an order's purchase wants no marketing. The shard cannot read whether they had agreed.
-// Repeating it changes nothing.
+// WithdrawConsent records that the buyer of an order's purchase wants no marketing. It is for cluster version 1: customer.Store.Convert
+// copies it to their record. Repeating it changes nothing.
 type WithdrawConsent struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`

@@ -88,7 +88,9 @@ var (
 	HolderLink         = define("holder link")
 	OfferLink          = define("offer link")
 	PaymentLink        = define("payment link")
+	SubscribeLink      = define("subscribe link")
 	UnsubscribeLink    = define("unsubscribe link")
+	LeaveListLink      = define("leave list link")
 	BounceToken        = define("bounce token")
 )
 

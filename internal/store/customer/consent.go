@@ -53,11 +53,11 @@ func (s Store) Subscribe(ctx context.Context, name string, in OptIn) error {
 	})
 }
 
-// Adopt records the consent of a purchase if it needs no confirmation: its buyer was signed in, or it is from v0.1.0. Otherwise it
-// does nothing. The consent keeps its time, so a later withdrawal still ends it.
+// Adopt records the consent of a purchase if it needs no confirmation: its buyer was signed in, or it is from v0.1.0. It keeps its
+// time, so a later withdrawal still ends it. Adopt also records a withdrawal that is stored with the purchase.
 func (s Store) Adopt(ctx context.Context, spec *eventspec.Spec, o *holdfast.Order, buyer person.Person) error {
 	in, ok := OptInOf(spec, o, buyer)
-	if !ok || buyer.Consent.Basis == person.Unconfirmed {
+	if !ok {
 		return nil
 	}
 	put := command.PutCustomer{Organization: spec.Organization, Address: s.Vault.EmailHash(spec.Organization, buyer.Email)}
@@ -69,7 +69,7 @@ func (s Store) Adopt(ctx context.Context, spec *eventspec.Spec, o *holdfast.Orde
 	}
 	return s.change(ctx, put.Organization, put.Address, func(r *Record) error {
 		switch {
-		case in.TickedMs > r.Consent.SinceMs():
+		case buyer.Consent.Basis != person.Unconfirmed && in.TickedMs > r.Consent.SinceMs():
 			return s.putConsent(ctx, r, buyer, in.consent(put.ConfirmedMs), put)
 		case put.WithdrawnMs > r.WithdrawnMs:
 			return s.send(ctx, "", new(put))

@@ -66,7 +66,8 @@ func (s Store) convertEvent(ctx context.Context, event holdfast.EventRef) error 
 		err = parallel.Each(len(buyers), func(i int) error {
 			o := &page.Orders[i]
 			isFirstOfPurchase := person.BuyerOf(o).Hold == o.ID.Hold()
-			if !isFirstOfPurchase || buyers[i].OwnConsent().Basis != person.FromV010 {
+			isOld := buyers[i].OwnConsent().Basis == person.FromV010 || !o.ConsentWithdrawnAt.IsZero()
+			if !isFirstOfPurchase || !isOld || buyers[i].Email.IsZero() {
 				return nil
 			}
 			if err := s.Adopt(ctx, &e.Spec, o, buyers[i]); err != nil {

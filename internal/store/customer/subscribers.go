@@ -77,9 +77,9 @@ func (s Store) decrypt(ctx context.Context, records []Record) (found []Subscribe
 // Compile-time check that one call can decrypt a page.
 const _ = uint(person.DecryptAllMax - query.CustomersMax)
 
-// AddressOf returns the address whose latest consent was given with the first order of a purchase, or the zero hash. It may examine
+// addressOf returns the address whose latest consent was given with the first order of a purchase, or the zero hash. It may examine
 // all records of the organization.
-func (s Store) AddressOf(ctx context.Context, name string, order holdfast.OrderID) (none holdfast.EmailHash, _ error) {
+func (s Store) addressOf(ctx context.Context, name string, order holdfast.OrderID) (none holdfast.EmailHash, _ error) {
 	for records, err := range s.pages(ctx, query.CustomerPageRequest{Organization: name, Order: order}) {
 		if err != nil {
 			return none, err

@@ -1,20 +1,14 @@
 package person
 
 import (
-	"context"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/organization"
-	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file has what an organizer's marketing knows of a buyer. It is personal data, and is erased with the rest.
@@ -117,30 +111,4 @@ func ConsentIn(answers Answers, spec *eventspec.Spec, translate func(string) str
 	}
 	wording := translate(q.Label)
 	return Consent{AtMs: now.UnixMilli(), Wording: strings.ToValidUTF8(wording[:min(len(wording), wordingBytesMax)], "")}
-}
-
-// WithdrawConsent records on each of an address's orders with an organization that its consent to marketing is withdrawn. It
-// reads no personal data, and sends the commands with sender. It does nothing for the zero hash, and is safe to repeat.
-func WithdrawConsent(ctx context.Context, c, sender *client.Client, organization string, address holdfast.EmailHash) error {
-	if address == (holdfast.EmailHash{}) {
-		return nil
-	}
-	request := func(before holdfast.EventID) query.AddressRequest {
-		return query.AddressRequest{EventsRequest: query.EventsRequest{Organization: organization, Before: before},
-			EmailHashes: []holdfast.EmailHash{address}}
-	}
-	for e, err := range conn.EventsWithOrders(ctx, c, query.EventsOfAddress, request) {
-		if err != nil {
-			return err
-		}
-		for o, err := range c.OrdersOf(ctx, e.Ref(), address) {
-			if err == nil && o.ConsentWithdrawnAt.IsZero() {
-				err = conn.Of(sender).Send(ctx, e.Ref(), &command.WithdrawConsent{Order: o.ID})
-			}
-			if err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }

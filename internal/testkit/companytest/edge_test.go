@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -44,6 +45,10 @@ func TestBuyersUnsubscribeAtAnEdgeFrontend(t *testing.T) {
 	owner := site.APIKey(company.Theatre, "test", holdfast.RoleOwner)
 	openTalk(s, owner, "talk", asksForConsent)
 	openTalk(s, owner, "second-talk", asksForConsent)
+	press := func(f *Frontend, link string) webtest.Response {
+		path, token, _ := strings.Cut(link, "?t=")
+		return webtest.NewBrowser(t).Form(&webtest.Frontend{URL: f.URL}, link, path, url.Values{"t": {token}})
+	}
 	// subscribe returns the order, and its unsubscribe link.
 	subscribe := func(event, address string) (organizer.OrderRef, string) {
 		sold, err := visitor.New(visitor.Config{Frontends: []string{edge.URL}, Event: event}).Buy(t.Context(), visitor.Purchase{
@@ -51,12 +56,9 @@ func TestBuyersUnsubscribeAtAnEdgeFrontend(t *testing.T) {
 			Buyer: visitor.Buyer{Name: "Ada", Email: address, Answers: map[string]string{"news": "yes"}}})
 		s.must(err)
 		order := webtest.MustOrder(t, sold.Order)
-		return organizer.OrderRef{Event: event, Order: sold.Order},
-			s.Secrets.UnsubscribePath(holdfast.EventRef{ID: order.Hold().Event(), Name: event}, order)
-	}
-	unsubscribe := func(f *Frontend, link string) webtest.Response {
-		path, token, _ := strings.Cut(link, "?t=")
-		return webtest.NewBrowser(t).Form(&webtest.Frontend{URL: f.URL}, link, path, url.Values{"t": {token}})
+		ref := holdfast.EventRef{ID: order.Hold().Event(), Name: event}
+		press(edge, s.Secrets.SubscribePath(ref, order)).WantRedirect("/e/" + event)
+		return organizer.OrderRef{Event: event, Order: sold.Order}, s.Secrets.UnsubscribePath(ref, order)
 	}
 	mailingList := func() string {
 		file, err := organizer.ExportMailingList.Call(t.Context(), owner, organizer.MailingListRequest{Format: "csv"})
@@ -72,17 +74,25 @@ func TestBuyersUnsubscribeAtAnEdgeFrontend(t *testing.T) {
 	subscribe("second-talk", "ben@example.org")
 
 	withoutPaymentFrontend := edge.Edge()
-	unsubscribe(withoutPaymentFrontend, adasLink).Want(http.StatusServiceUnavailable)
-	unsubscribe(edge, adasLink).WantRedirect("/e/talk")
+	press(withoutPaymentFrontend, adasLink).Want(http.StatusServiceUnavailable)
+	press(edge, adasLink).WantRedirect("/e/talk")
 	if list := mailingList(); strings.Contains(list, "ada@") || !strings.Contains(list, "ben@") {
 		t.Errorf("the mailing list is %s, want only Ben", list)
+	}
+
+	subscribe("talk", "cleo@example.org")
+	cleosLink := regexp.MustCompile(`cleo@.*(/unsubscribe[^,]+)`).FindStringSubmatch(mailingList())[1]
+	press(withoutPaymentFrontend, cleosLink).Want(http.StatusServiceUnavailable)
+	press(edge, cleosLink).Want(http.StatusSeeOther)
+	if list := mailingList(); strings.Contains(list, "cleo@") {
+		t.Errorf("the mailing list is %s, want it without Cleo", list)
 	}
 
 	// Nothing leads from an erased order to the consent in the other event.
 	_, err := organizer.EraseBuyer.Call(t.Context(), owner, bensOrder)
 	s.must(err)
-	unsubscribe(site, bensLink).Want(http.StatusNotFound)
-	unsubscribe(edge, bensLink).Want(http.StatusNotFound)
+	press(site, bensLink).Want(http.StatusNotFound)
+	press(edge, bensLink).Want(http.StatusNotFound)
 }
 
 // A tout could otherwise take the name off a personalized ticket.

@@ -37,6 +37,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/voucherworker"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/store/customer"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
@@ -193,7 +194,7 @@ func (s *FullShop) effectHandlers(g *Cluster) map[holdfast.EffectKind]paymentwor
 	reader := ordersummary.NewOrderReader(g.Client)
 	config := mail.ReceiptsConfig{Orders: reader, PersonalData: person.StoreOf(g.Client),
 		Vault: s.Vault, Sender: s, OrderLink: Secrets.OrderPath, PaymentLinkPath: Secrets.PaymentLinkPath, BounceKeys: Secrets.BounceKeys,
-		FriendLinks: Secrets}
+		FriendLinks: Secrets, SubscribePath: Secrets.SubscribePath, Customers: customer.Store{Client: g.Client, Vault: s.Vault}}
 	withoutCodes, err := mail.NewReceipts(config)
 	must(t, err)
 	config.Signer, err = Secrets.TicketSigner(t.Context(), g.Client)

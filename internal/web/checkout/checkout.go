@@ -81,6 +81,8 @@ type BuyerDetails struct {
 	Campaign                  person.Campaign
 	// Translate returns the label of a question as the buyer has read it. It may be nil if there are no answers.
 	Translate func(string) string
+	// IsEmailConfirmed says that the buyer is signed in with Email, so that a consent to marketing needs no confirmation.
+	IsEmailConfirmed bool
 
 	// Seats and TotalMinor are what the buyer was shown. If one is set and the hold now has another, Begin returns
 	// ErrHoldChanged. The total may be lower because of PromoCode.

@@ -55,8 +55,6 @@ const (
 	actionWebhook   = "hint"
 	// ActionTickets asks for the codes of an order's tickets.
 	ActionTickets = "tickets"
-	// ActionUnsubscribe withdraws the consent to marketing of an order's buyer.
-	ActionUnsubscribe = "unsubscribe"
 	// ActionChangeEmail stores a new address for an order's buyer.
 	ActionChangeEmail = "change-email"
 )
@@ -201,11 +199,6 @@ func (c *ForwardedPayments) SignTickets(ctx context.Context, asked OrderRequest)
 	return r, err
 }
 
-// Unsubscribe withdraws the consent to marketing on all orders that have the email address of this one. It is safe to repeat.
-func (c *ForwardedPayments) Unsubscribe(ctx context.Context, event holdfast.EventID, order holdfast.OrderID) error {
-	return c.call(ctx, ActionUnsubscribe, orderMessage{Event: uint32(event), Order: order.String()}, &ForwardedResponse{})
-}
-
 // ChangeEmail has a payment frontend call person.Vault.ChangeEmail. It is safe to repeat.
 func (c *ForwardedPayments) ChangeEmail(
 	ctx context.Context, event holdfast.EventID, order holdfast.OrderID, to email.Address,
@@ -214,7 +207,7 @@ func (c *ForwardedPayments) ChangeEmail(
 	return c.call(ctx, ActionChangeEmail, message, &ForwardedResponse{})
 }
 
-// ReadOrderRequest verifies and decodes a request of SignTickets, Unsubscribe or ChangeEmail.
+// ReadOrderRequest verifies and decodes a request of SignTickets, Subscribe, Unsubscribe or ChangeEmail.
 func ReadOrderRequest(r *http.Request, keys mac.Keys, now time.Time) (OrderRequest, error) {
 	body, err := readSigned(r, keys, now)
 	if err != nil {

@@ -112,12 +112,15 @@ func (s *Service) encryptDetails(
 	if err != nil {
 		return nil, err
 	}
+	if p.Consent.AtMs != 0 && details.IsEmailConfirmed {
+		p.Consent.Basis = person.SignedIn
+	}
 	// If the same buyer details are already stored, do not encrypt them again. Skip the lookup if the hold is known to
 	// have no details. (h.HasPerson is valid only if h.Quote is set.)
 	if h.Quote == nil || h.HasPerson {
 		stored, found, err := s.Vault.Lookup(ctx, person.StoreOf(s.Client), e.EventRef, h.ID)
-		if stored.Consent.Wording == p.Consent.Wording {
-			p.Consent = stored.Consent // with its time
+		if stored.Consent.Wording == p.Consent.Wording && stored.Consent.Basis == p.Consent.Basis && stored.Email == p.Email {
+			p.Consent.AtMs = stored.Consent.AtMs
 		}
 		if err == nil && found && stored == p {
 			return nil, nil

@@ -136,6 +136,10 @@ func (s *Service) beginPayment(r *server.Request, ref client.HoldRef, body *Chec
 	}
 	details.Campaign = cmp.Or(person.ParseCampaign(body.Campaign), r.Campaign())
 	details.Translate = func(label string) string { return r.LookUpBrand().Text(r.Language(), label) }
+	if r.Event.Spec().MarketingQuestion() != nil {
+		address, ok := s.cfg.SignIn.ConfirmedAddress(r, r.Event.Spec().Organization)
+		details.IsEmailConfirmed = ok && address == details.Email
+	}
 	var signedIn traits.Address
 	if !hasLink(r) { // a payment link needs no sign-in
 		if signedIn, err = s.cfg.Queue.SignedInAs(r); err != nil {

@@ -56,7 +56,9 @@ func (s *Service) recordNotice(ctx context.Context, notice mail.Notice) error {
 		if origin.ToFriend {
 			problem.Transfer = origin.Order
 		} else if origin.Order != (holdfast.OrderID{}) {
-			return s.markOrder(ctx, origin)
+			if err := s.markOrder(ctx, origin); err != nil {
+				return err
+			}
 		}
 	default:
 		log.Info("a notice about an email is ignored, because it reports no failure and no complaint")
@@ -65,7 +67,12 @@ func (s *Service) recordNotice(ctx context.Context, notice mail.Notice) error {
 	if origin.Organization == "" { // an operator's event has no staff to tell
 		return nil
 	}
-	return conn.Of(s.cfg.Client).SubmitToDirectory(ctx, problem)
+	err := conn.Of(s.cfg.Client).SubmitToDirectory(ctx, problem)
+	if errors.Is(err, holdfast.CustomersFull) { // a repeat would not help
+		log.Warn("there is no room for the record of a bounce or a complaint")
+		return nil
+	}
+	return err
 }
 
 // markOrder records the bounce of an email to a buyer in their order, where a correction of the address clears it.

@@ -293,9 +293,8 @@ func (p *purchasePage) addBuyersActions() {
 			v.Verify = p.link.verifyPath(0)
 		}
 	}
-	// An edge frontend cannot read whether the buyer has agreed.
-	mayHaveAgreed := p.buyer.Consent.AtMs != 0 || p.isEdge() && r.Event.Spec().MarketingQuestion() != nil
-	if mayHaveAgreed && p.link.order.ConsentWithdrawnAt.IsZero() {
+	// An edge frontend cannot read whether the buyer has ticked the box. Neither reads their record, for which no buyer should wait.
+	if p.buyer.OwnConsent().AtMs != 0 || p.isEdge() && r.Event.Spec().MarketingQuestion() != nil {
 		v.Unsubscribe = p.cfg.Secret.UnsubscribePath(r.Event.Ref, p.link.order.ID)
 	}
 	if p.canEmailTickets() {

@@ -168,8 +168,17 @@ func Form(next func(*PageRequest) error) Handler {
 
 // ConfirmPage shows a page on which the visitor must confirm what a link does. Its button posts the link's parameters
 // to the same path.
-func (r *Request) ConfirmPage(v page.ConfirmView) error {
+func (r *Request) ConfirmPage(v page.ConfirmView) error { return r.NewPage().confirm(v) }
+
+// ConfirmPageOf is ConfirmPage in the look of an organization, for a link that names no event.
+func (r *Request) ConfirmPageOf(organization string, v page.ConfirmView) error {
 	p := r.NewPage()
+	p.Frame.Theme = r.BrandOf(organization).Look(p.Locale)
+	return p.confirm(v)
+}
+
+func (p *PageRequest) confirm(v page.ConfirmView) error {
+	r := p.Request
 	v.Frame = p.Frame
 	v.Action = r.URL.Path
 	query := r.URL.Query()
