@@ -31,6 +31,8 @@ type StaffHoldRequest struct {
 	// Price is what the customer has chosen to pay for each ticket whose tier has a range. If it is not set, tickets keep their
 	// price, and new ones have the suggested one.
 	Price holdfast.ChosenPrice
+	// Donation, if set, is what the customer gives on top; 0 removes it.
+	Donation holdfast.ChosenPrice
 	// Code is the customer's access code, if any. It counts as one use, and is the default for Allocation and PriceTypes. Give it
 	// again with each change of the hold. A bad one is refused with holdfast.CodeInvalid or holdfast.CodeUsedUp.
 	Code holdfast.AccessCode
@@ -58,7 +60,7 @@ func (req *StaffHoldRequest) command(head command.Header, e *view.Event) (*comma
 	s, err := resolveChange(e, req.Allocation, req.Selections, req.Replaces, holdfast.UnitsPerOrderMax)
 	cmd := &command.StaffHold{Header: head, Hold: req.Hold, Allocation: s.allocation, Selections: countSeats(s.selections),
 		SpecVersion: s.specVersion, Types: make([]holdfast.PriceTypeIndex, len(req.PriceTypes)),
-		Change: command.OrderChange{Order: req.Order, Tickets: req.Replaces}, Code: req.Code, Price: req.Price}
+		Change: command.OrderChange{Order: req.Order, Tickets: req.Replaces}, Code: req.Code, Price: req.Price, Donation: req.Donation}
 	for i, name := range req.PriceTypes {
 		if name == "" {
 			cmd.Types[i] = command.KeepPriceType

@@ -110,6 +110,9 @@ type PriceTypesRequest struct {
 	// seats get the first price type. A price outside the range is refused with holdfast.PriceOutOfRange.
 	Prices  map[holdfast.SeatIndex]int64
 	ByIndex []SeatPriceType // instead of Types and Prices; it needs no read of the event
+	// Donation, if set, is what the buyer gives on top; 0 removes it. It needs no seats. One that the event does not take is
+	// refused with holdfast.DonationNotAllowed.
+	Donation holdfast.ChosenPrice
 }
 
 // SetPriceTypes chooses price types, such as "child", for seats of an open hold. By default, a held seat has the
@@ -117,11 +120,11 @@ type PriceTypesRequest struct {
 func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (holdfast.Hold, error) {
 	kind := command.KindFor[command.SetPriceTypes]()
 	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, kind, req.Buyer, req.Hold)
-	if len(req.ByIndex) > 0 {
+	if len(req.ByIndex) > 0 || req.Donation.IsSet && len(req.Types)+len(req.Prices) == 0 {
 		if len(req.Types)+len(req.Prices) > 0 {
 			return holdfast.Hold{}, conn.WithOp("set price types", conn.Invalid("types", "give them by name or by index, not both"))
 		}
-		cmd := &command.SetPriceTypes{Header: head, Buyer: req.Buyer, Hold: req.Hold}
+		cmd := &command.SetPriceTypes{Header: head, Buyer: req.Buyer, Hold: req.Hold, Donation: req.Donation}
 		cmd.Seats = make([]command.SeatPriceType, len(req.ByIndex))
 		for i, seat := range req.ByIndex {
 			cmd.Seats[i] = command.SeatPriceType(seat)
@@ -130,7 +133,7 @@ func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (hold
 		return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 	}
 	result, err := c.conn().SubmitNamed(ctx, "set price types", req.Event, func(e *view.Event) (command.Command, error) {
-		cmd := &command.SetPriceTypes{Header: head, Buyer: req.Buyer, Hold: req.Hold, SpecVersion: e.Version}
+		cmd := &command.SetPriceTypes{Header: head, Buyer: req.Buyer, Hold: req.Hold, Donation: req.Donation, SpecVersion: e.Version}
 		for _, seat := range slices.Sorted(maps.Keys(req.Types)) { // sorted, so that a repeat is the same command
 			priceType, err := e.Spec.FindPriceType(req.Types[seat])
 			if err != nil {

@@ -61,6 +61,7 @@ func (c *checker) checkSums(e *event, x *orderindex.Index) {
 		}
 		for _, r := range c.state.receiptsOf(o) {
 			rest := r.Taxes()
+			rest.Add(holdfast.Taxed{GrossMinor: r.DonationMinor})
 			for _, taxed := range r.Shares {
 				rest.Add(holdfast.Taxed{TaxBps: taxed.TaxBps, GrossMinor: -taxed.GrossMinor, TaxMinor: -taxed.TaxMinor})
 				k := key{taxed.Tender, taxed.TaxBps, r.Test, r.TimeZone}

@@ -35,7 +35,7 @@ func (c *checker) checkReceiptsOf(o *orderRecord, details *orderDetails, all []i
 		receipt := s.receiptView(o, q, ledger[:i+1])
 		taxes := receipt.Taxes()
 		booked := holdfast.LedgerEntry{Parts: s.entryParts(o, q, entry)}.Amounts()
-		if sum := taxes.Sum(); sum.GrossMinor != booked.Total() || sum.TaxMinor != booked.Tax() {
+		if sum := taxes.Sum(); sum.GrossMinor+receipt.DonationMinor != booked.Total() || sum.TaxMinor != booked.Tax() {
 			c.require(false, RuleReceipts, "%s adds up to %+v, but its entry to %+v", receipt.Number, sum, booked)
 		}
 		for _, t := range taxes {

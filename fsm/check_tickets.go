@@ -64,7 +64,7 @@ func (c *checker) checkTicketsOf(o *orderRecord, h *holdRecord, details *orderDe
 			}
 		}
 	}
-	if sum != q.Amounts() || sum.Total() != q.TotalMinor {
+	if sum != q.Amounts() || sum.Total()+q.DonationMinor != q.TotalMinor {
 		c.require(false, RulePrice, "the lines of %s add up to %+v, but it was sold for %+v", id, sum, *q)
 	}
 	if !seatsMatch || unit != NoSeat {
@@ -90,7 +90,10 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 		c.require(false, RulePrice, "%s has %d remaining of %d, and kept fees of %+v",
 			id, v.remaining, v.lines.Total(), v.kept)
 	}
+	c.require(v.donation >= 0 && v.donation <= v.quote.DonationMinor && h.DonationMinor == 0, RulePrice,
+		"%s has %d left of a donation of %d", id, v.donation, v.quote.DonationMinor)
 	sum := details.Quote.Amounts()
+	sum.PriceMinor += details.Quote.DonationMinor
 	booked := s.allTickets(o)
 	chargedBack := int64(0)
 	records := s.entriesOf(details)
@@ -122,7 +125,9 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 	if o.State == holdfast.OrderUnpaid {
 		v = orderValue{}
 	}
-	if worth := v.remainingAmounts().Plus(v.kept.total().fees(&v.quote)).Plus(v.kept.total().price(&v.quote)); sum != worth || booked != v.open {
+	worth := v.remainingAmounts().Plus(v.kept.total().fees(&v.quote)).Plus(v.kept.total().price(&v.quote))
+	worth.PriceMinor += v.donation
+	if sum != worth || booked != v.open {
 		c.require(false, RulePrice, "the ledger of %s adds up to %+v for the tickets %b, but it is worth %+v for %b",
 			id, sum, booked, worth, v.open)
 	}

@@ -25,6 +25,7 @@ func releasedSnapshot(t testing.TB) []byte {
 // withoutLaterFields removes the fields that answers have gained since v0.1.0, if they are zero.
 var withoutLaterFields = strings.NewReplacer(
 	" HasAccount:false", "",
+	" DonationMinor:0", "", " DonatedMinor:0", "", " Donations:{MaxMinor:0 Purpose:}", "",
 	" Vouchers:{Enabled:false ValidMonths:0}", "", " Voucher:<nil>", "",
 	" Voucher:"+holdfast.TicketID{}.String()+" VoucherUse:"+fmt.Sprint(holdfast.VoucherUseID{}), "",
 	" Payment:0 IsSurplus:false", "", " Vouchers:[]", "", " ChoiceUntil:"+time.Time{}.String(), "",

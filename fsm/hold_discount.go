@@ -44,8 +44,12 @@ func (e *event) reductionOf(d holdfast.Discount, priceMinor int64) eventspec.Pro
 func (e *event) discountedQuote(h *holdRecord, d holdfast.Discount) eventspec.Quote {
 	basket := e.basketOf(h)
 	reduction := e.reductionOf(d, basket.PriceMinor)
+	rules := &e.paymentRules
 	if d.WithoutFees {
-		return e.paymentRules.WithoutFees().Quote(basket, &reduction)
+		rules = rules.WithoutFees()
 	}
-	return e.paymentRules.Quote(basket, &reduction)
+	quote := rules.Quote(basket, &reduction)
+	quote.DonationMinor = e.donationOf(h)
+	quote.TotalMinor += quote.DonationMinor
+	return quote
 }

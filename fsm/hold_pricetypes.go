@@ -9,8 +9,8 @@ import (
 
 func init() { handleWithHold((*Machine).setPriceTypes) }
 
-// setPriceTypes changes the price type, such as "adult" or "child", of some seats in an open hold, or the price that their
-// buyer has chosen.
+// setPriceTypes changes the price type, such as "adult" or "child", of some seats in an open hold, or the prices and the
+// donation that its buyer has chosen.
 func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -49,8 +49,12 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 			return holdfast.PriceOutOfRange
 		}
 	}
+	if outcome := e.checkDonation(c.Donation); outcome != holdfast.OK {
+		return outcome
+	}
 
 	m.applyPlan(e, slot)
+	m.setDonation(slot, c.Donation)
 	return holdfast.OK
 }
 

@@ -47,6 +47,7 @@ func (m *Machine) addBillToResult(e *event, id holdfast.HoldID) {
 		unit = e.units.Next(unit)
 	}
 	r.OrderFee = quote.AmountsOf(quote.OrderFee())
+	r.DonationMinor = quote.DonationMinor
 	if len(e.spec.Prices.Steps) > 0 {
 		r.TypePrices = m.typePrices(e, e.unitsOf(h, nil))
 	}

@@ -200,6 +200,7 @@ type holdRecord struct {
 	// UsualDeadline is 0, or the later deadline of an unsold hold whose time is shortened: see hold_deadline.go.
 	UsualDeadline holdfast.Clock
 	Amount        int64          // sum of the prices of the hold's units, before fees and discounts
+	DonationMinor int64          // what its buyer gives on top; 0 once it is sold
 	Network       holdfast.Trait // for which its tickets count, or zero: see hold_network.go
 
 	Buyer     buyerSlot
@@ -250,11 +251,12 @@ type orderRecord struct {
 // orderDetails stores the fields that many orders do not need: fees, discounts, ended tickets and a history. An
 // order without any of them has no such record.
 //
-// It belongs to exactly one order, and is never deleted. Quote is the sum of the order's tickets and its fee.
+// It belongs to exactly one order, and is never deleted. Quote is the sum of the order's tickets, its fee and its donation.
 type orderDetails struct {
 	Quote          eventspec.Quote // price breakdown at the time of the sale
-	RemainingMinor int64           // the total minus refunds and Kept; for an unpaid order, the amount to pay
+	RemainingMinor int64           // the total minus the donation, refunds and Kept; for an unpaid order, the amount to pay
 	Kept           taxedSums       // what the organizer kept of refunded tickets
+	DonationMinor  int64           // what has not gone back of Quote.DonationMinor
 	FeesRefunded   bool            // the fees of the open tickets have gone back: see planFeeRefund
 	FeeStays       bool            // no ticket is left, but the fee per order is, until the purchase's last ticket is refunded
 

@@ -56,6 +56,7 @@ func (m *Machine) markUnpaid(payment paymentSlot) {
 	failed := changeCaptureFailed.of(value.open, p.chargeMinor())
 	details := m.editDetails(order)
 	details.Kept = taxedSums{}
+	details.DonationMinor = 0 // the buyer is asked again only for the tickets
 
 	o := m.state.orders.Edit(order)
 	o.Payment = 0

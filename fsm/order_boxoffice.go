@@ -46,6 +46,7 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 		m.setDeadline(slot, max(deadline, m.state.holds.At(slot).Deadline))
 	}
 	m.state.holds.Edit(slot).TermsVersion = 0
+	m.setDonation(slot, c.Donation)
 	return holdfast.OK
 }
 
@@ -87,7 +88,10 @@ func (m *Machine) planStaffHold(e *event, c *command.StaffHold) holdfast.Outcome
 	if outcome == holdfast.OK && c.Price.IsSet && !p.chooseEveryPrice(e, c.Price.AmountMinor) {
 		return holdfast.PriceOutOfRange
 	}
-	return outcome
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	return e.checkDonation(c.Donation)
 }
 
 // applyStaffTypes overwrites types, which has an element for each of the seats, with those that staff have chosen. If they have

@@ -16,7 +16,7 @@ import (
 // no lines, and shares of zero.
 type issuedAmounts struct {
 	Lines  container.Chain[receiptLine]
-	Shares container.Chain[tenderShare] // those of one tender follow each other
+	Shares container.Chain[tenderShare] // those of one tender follow each other; those of a donation come last
 }
 
 // receiptLine is a holdfast.ReceiptLine whose name is in the letterhead of the order's sale.
@@ -39,6 +39,7 @@ type tenderShare struct {
 	Minor, TaxMinor int64
 	Tender          holdfast.Tender
 	Class           eventspec.TaxClass
+	IsDonation      bool // it has no rate, whatever its class
 }
 
 // issueSale stores the payment and the amounts of an order's first sale. For the order of a change, call it once that has its credit.
@@ -52,13 +53,18 @@ func (s *state) issueSale(order orderSlot) {
 
 // issue stores the amounts of a ledger entry, which has its serial by now.
 func (s *state) issue(o *orderRecord, q *eventspec.Quote, entry *entryRecord) (issued issuedAmounts) {
-	s.sharesOf(o, q, entry, func(tender holdfast.Tender, sums taxedSums) {
+	donation := s.sharesOf(o, q, entry, func(tender holdfast.Tender, sums taxedSums) {
 		for c, sum := range sums {
 			if class := eventspec.TaxClass(c); class == eventspec.TaxClassOf(false) || sum != (taxedSum{}) {
-				s.tenderShares.Append(&issued.Shares, tenderShare{sum.Minor, sum.TaxMinor, tender, class})
+				s.tenderShares.Append(&issued.Shares, tenderShare{Minor: sum.Minor, TaxMinor: sum.TaxMinor, Tender: tender, Class: class})
 			}
 		}
 	})
+	for tender, minor := range donation {
+		if minor != 0 {
+			s.tenderShares.Append(&issued.Shares, tenderShare{Minor: minor, Tender: holdfast.Tender(tender), IsDonation: true})
+		}
+	}
 	if entry.Receipt != 0 {
 		var buffer [8]receiptLine // most documents need no more, so a sale allocates nothing
 		for _, line := range s.appendLines(buffer[:0], o, q, entry) {
@@ -79,6 +85,8 @@ func (s *state) appendLines(lines []receiptLine, o *orderRecord, q *eventspec.Qu
 		case holdfast.PartTicket:
 			key.Tier, key.PriceType = sold.namesOf(s.tickets.At(s.ticketSlot(o, int(part.Ticket)-1)))
 			count = 1
+		case holdfast.PartDonation:
+			return
 		case holdfast.PartRounding: // it comes last, and goes into the first line of its rate
 			if i := slices.IndexFunc(lines, func(l receiptLine) bool { return l.TaxBps == part.TaxBps }); i >= 0 {
 				key = lines[i].lineKey
@@ -147,8 +155,12 @@ func (s *state) shareViews(q *eventspec.Quote, entry *entryRecord) (views []hold
 	shares := s.tenderShares.Values(entry.Issued.Shares)
 	var byRate holdfast.Taxes
 	for i, share := range shares {
+		if share.IsDonation {
+			views = append(views, holdfast.TenderShare{Tender: share.Tender, IsDonation: true, Taxed: holdfast.Taxed{GrossMinor: share.Minor}})
+			continue
+		}
 		byRate.Add(holdfast.Taxed{TaxBps: q.Rates[share.Class], GrossMinor: share.Minor, TaxMinor: share.TaxMinor})
-		if i+1 < len(shares) && shares[i+1].Tender == share.Tender {
+		if i+1 < len(shares) && shares[i+1].Tender == share.Tender && !shares[i+1].IsDonation {
 			continue
 		}
 		for _, taxed := range byRate {

@@ -20,27 +20,28 @@ type entryRecord struct {
 
 	// A sale adds the amounts of Tickets to the revenue, and those of the fee per order if OrderFee is set. Every other
 	// entry subtracts them. Kept, Credit and RefundedFees have their own signs: they are added.
-	Tickets      ticketSet
-	Kept, Credit taxedSums
-	RefundedFees taxedSums
-	Older        ledgerSlot // the order's previous entry; 0: none
-	Receipt      uint32     // serial of its receipt or credit note: see order_receipt.go; 0: none
-	Issued       issuedAmounts
-	Kind         holdfast.LedgerEntryKind
-	OrderFee     bool
-	Rounding     [eventspec.TaxClasses]int16 // added to the tax at each rate, and taken from the net: see roundTax
+	Tickets       ticketSet
+	Kept, Credit  taxedSums
+	RefundedFees  taxedSums
+	DonationMinor int64      // it has its own sign too
+	Older         ledgerSlot // the order's previous entry; 0: none
+	Receipt       uint32     // serial of its receipt or credit note: see order_receipt.go; 0: none
+	Issued        issuedAmounts
+	Kind          holdfast.LedgerEntryKind
+	OrderFee      bool
+	Rounding      [eventspec.TaxClasses]int16 // added to the tax at each rate, and taken from the net: see roundTax
 }
 
 // hasSums reports whether the entry books money beside its tickets and the fee per order.
 func (x *entryRecord) hasSums() bool {
-	return x.Kept != taxedSums{} || x.Credit != taxedSums{} || x.RefundedFees != taxedSums{}
+	return x.Kept != taxedSums{} || x.Credit != taxedSums{} || x.RefundedFees != taxedSums{} || x.DonationMinor != 0
 }
 
 // entriesMax limits an order's entry records. Beyond holdfast.LedgerEntriesMax, an order can still get one refund for
 // each ticket and for its fees, a sale and a failed capture for each payment attempt, a chargeback and its reversal
-// for each dispute, and a refund of what it has kept in each exchange.
+// for each dispute, a refund of what it has kept in each exchange, and one of its donation, also after each reversal.
 const entriesMax = holdfast.LedgerEntriesMax + holdfast.UnitsPerOrderMax + 1 + 2*holdfast.AttemptsMax + 2*holdfast.DisputesMax +
-	holdfast.LinksPerOrderMax
+	holdfast.LinksPerOrderMax + 1 + holdfast.DisputesMax
 
 // taxedSum is a sum of money and the tax that it contains. FeesMinor and FeeTaxMinor are the parts of the two that are fees.
 type taxedSum struct{ Minor, TaxMinor, FeesMinor, FeeTaxMinor int64 }
@@ -154,6 +155,7 @@ type orderValue struct {
 	lines     lineSum   // the sum of what is open
 	remaining int64     // lines less the credit: money that went back without a ticket
 	kept      taxedSums // what the organizer kept of refunded tickets
+	donation  int64     // see order_donation.go
 
 	unassigned int64 // see orderDetails.UnassignedMinor
 
@@ -167,6 +169,7 @@ func (s *state) valueOf(o *orderRecord) orderValue {
 	details := s.detailsOf(o)
 	v := orderValue{quote: details.Quote, remaining: details.RemainingMinor, kept: details.Kept, feesRefunded: details.FeesRefunded}
 	v.unassigned = details.UnassignedMinor
+	v.donation = details.DonationMinor
 	v.open = s.openTickets(o)
 	v.orderFee = !v.open.isEmpty() || details.FeeStays
 	s.sumOpenLines(o, &v)
@@ -248,7 +251,7 @@ func (s *state) newEntry(order orderSlot, kind holdfast.LedgerEntryKind, minor i
 		AtMs: s.wallMs, Kind: kind, AmountMinor: minor,
 		Tickets: before.open.differing(after.open), OrderFee: before.orderFee != after.orderFee,
 		Kept: after.kept.minus(before.kept), Credit: before.credit().minus(after.credit()),
-		RefundedFees: before.refundedFees.minus(after.refundedFees),
+		RefundedFees: before.refundedFees.minus(after.refundedFees), DonationMinor: after.donation - before.donation,
 	}
 	s.roundTax(s.orders.At(order), &entry)
 	return entry
@@ -259,6 +262,7 @@ func (m *Machine) setValue(order orderSlot, v *orderValue) {
 	details := m.editDetails(order)
 	details.RemainingMinor = v.remaining
 	details.Kept = v.kept
+	details.DonationMinor = v.donation
 	details.FeesRefunded = v.feesRefunded
 	details.FeeStays = v.orderFee && v.open.isEmpty()
 	details.UnassignedMinor = 0
@@ -286,7 +290,7 @@ func (m *Machine) book(order orderSlot, entry entryRecord) {
 	m.state.indexEntry(&m.state.orderIndex, e, o, &details.Quote, &entry)
 }
 
-// sumsOf returns how an entry changes the revenue and its tax, at each rate.
+// sumsOf returns how an entry changes the revenue and its tax, at each rate. That leaves out a donation.
 func (s *state) sumsOf(o *orderRecord, q *eventspec.Quote, entry *entryRecord) taxedSums {
 	lines, _ := s.sumLines(o, q, entry.Tickets, entry.OrderFee)
 	sums := lines.taxed
@@ -361,7 +365,7 @@ func (s *state) ledgerOfOrder(o *orderRecord, details *orderDetails) []*entryRec
 // saleEntry returns the record that the first sale of an order would have.
 func (s *state) saleEntry(o *orderRecord, details *orderDetails) entryRecord {
 	return entryRecord{AtMs: o.SoldAtMs, Kind: holdfast.LedgerSale, AmountMinor: details.Quote.TotalMinor,
-		Tickets: s.allTickets(o), OrderFee: true, Receipt: o.Receipt, Issued: o.Issued}
+		Tickets: s.allTickets(o), OrderFee: true, DonationMinor: details.Quote.DonationMinor, Receipt: o.Receipt, Issued: o.Issued}
 }
 
 // entryViews returns an order's whole ledger, oldest first.
@@ -409,6 +413,7 @@ func (s *state) eachEntryPart(o *orderRecord, q *eventspec.Quote, entry *entryRe
 	if !entry.hasSums() && entry.Rounding == [eventspec.TaxClasses]int16{} { // as in every first sale
 		return
 	}
+	add(holdfast.PartDonation, 0, holdfast.Amounts{PriceMinor: entry.DonationMinor})
 	for c, kept := range entry.Kept {
 		add(holdfast.PartKeptFees, q.Rates[c], kept.fees(q))
 		add(holdfast.PartKeptPrice, q.Rates[c], kept.price(q))

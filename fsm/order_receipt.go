@@ -190,7 +190,7 @@ func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryR
 		TimeZone: l.TimeZone, Test: l.Test, SellerName: l.Seller.Name, SellerAddress: l.Seller.Address,
 		SellerTaxID: l.Seller.TaxID, Title: l.Title, Starts: holdfast.WallTime(s.startsMsOf(o, q, ledger[0], l)), Order: h.ID.Order(),
 		Code: o.Code, SaleKind: o.Kind, Currency: e.spec.Currency, Lines: s.lineViews(o, entry), Shares: s.shareViews(q, entry),
-		ForVouchers: e.spec.Vouchers.Enabled}
+		ForVouchers: e.spec.Vouchers.Enabled, DonationMinor: entry.DonationMinor}
 	if entry.Kind == holdfast.LedgerSale {
 		s.addPaymentsToReceipt(o, &r)
 	}

@@ -13,7 +13,7 @@ import (
 // with the payment at the provider. It has no name or address, which could not be erased there. The payment of a change
 // is captured automatically, so it has no record, and is refunded.
 //
-//	buyer [16] | promotion: its position in the event's list + 1, or 0 | for each unit: unit, price type, price
+//	buyer [16] | promotion: its position in the event's list + 1, or 0 | for each unit: unit, price type, price | any donation
 //
 // The numbers are varints.
 
@@ -26,14 +26,19 @@ func (m *Machine) SaleRecord(id holdfast.OrderID) []byte {
 	}
 	h := m.state.holds.At(slot)
 	e := m.state.events[h.Event]
-	code := m.state.detailsOf(m.state.orders.At(h.Order)).Promo
-	promo := slices.IndexFunc(e.paymentRules.Promos, func(p eventspec.Promo) bool { return p.Code == code })
+	details := m.state.detailsOf(m.state.orders.At(h.Order))
+	promo := slices.IndexFunc(e.paymentRules.Promos, func(p eventspec.Promo) bool { return p.Code == details.Promo })
 	buyer := m.state.buyers.At(h.Buyer).ID
 	b := binary.AppendUvarint(slices.Clone(buyer[:]), uint64(promo+1))
 	for _, unit := range e.unitsOf(h, nil) {
 		for _, n := range [...]uint64{uint64(unit), uint64(e.units.PriceType(unit)), uint64(e.units.Price(unit))} {
 			b = binary.AppendUvarint(b, n)
 		}
+	}
+	// A payment after a failed capture is without the donation.
+	hasFailed := func(x *entryRecord) bool { return x.Kind == holdfast.LedgerCaptureFailed }
+	if details.Quote.DonationMinor > 0 && !slices.ContainsFunc(m.state.entriesOf(&details), hasFailed) {
+		b = binary.AppendUvarint(b, uint64(details.Quote.DonationMinor))
 	}
 	if len(b) > holdfast.PurchaseBytesMax {
 		return nil
@@ -73,7 +78,13 @@ func (e *event) parseSaleRecord(b []byte) (p lostSale, ok bool) {
 	}
 	basket := eventspec.Basket{Currency: e.spec.Currency}
 	afterAddOn := false
+	var donationMinor int64
 	for len(b) > 0 {
+		if _, length := binary.Uvarint(b); length == len(b) {
+			donationMinor = int64(below(eventspec.PriceMinorMax + 1))
+			ok = ok && donationMinor > 0
+			break
+		}
 		unit := holdfast.SeatIndex(below(uint64(e.units.Len())))
 		kind := holdfast.PriceTypeIndex(below(uint64(e.spec.PriceTypes())))
 		price := int64(below(eventspec.PriceMinorMax + 1))
@@ -89,6 +100,8 @@ func (e *event) parseSaleRecord(b []byte) (p lostSale, ok bool) {
 		afterAddOn = addOn
 	}
 	p.quote = e.paymentRules.Quote(basket, p.promo)
+	p.quote.DonationMinor = donationMinor
+	p.quote.TotalMinor += donationMinor
 	return p, ok && len(p.units) > 0 && p.buyer != holdfast.BuyerID{}
 }
 

@@ -183,6 +183,12 @@ func (m *Machine) notifyOrRefund(e *event, order orderSlot, reason holdfast.Noti
 	switch {
 	case reason == holdfast.NotificationBanLifted:
 		return m.announceLiftedBan(e, order)
+	case m.state.openTickets(&o).isEmpty() && reason == holdfast.NotificationEventCancelled:
+		plans := m.returnDonation(order)
+		for i := range plans {
+			m.notifyOfRefundWithoutMoney(&plans[i])
+		}
+		return len(plans) > 0
 	case m.state.openTickets(&o).isEmpty():
 		return false
 	case reason == holdfast.NotificationBanned:
@@ -197,6 +203,7 @@ func (m *Machine) notifyOrRefund(e *event, order orderSlot, reason holdfast.Noti
 	// Record the refund even if the payment is disputed. In that case the refund waits for the bank's decision, and is
 	// not paid out if a chargeback returns the money.
 	m.refundInFull(order, m.state.openTickets(&o), false)
+	m.returnDonation(order)
 	m.record(order, changeOfEvent(reason).of(noTickets, 0))
 	return true
 }
@@ -235,6 +242,9 @@ func (sv *StateView) Affected(id holdfast.EventID, allDates bool) (a holdfast.Af
 		refunds.add(s, o, s.openTickets(o))
 	}
 	_, a.RefundMinor, a.ManualMinor = refunds.sums(s)
+	donatedOnline, donatedToStaff := s.donationsToReturn(orders, &refunds)
+	a.RefundMinor += donatedOnline
+	a.ManualMinor += donatedToStaff
 	a.Emails = int64(len(buyers))
 	a.Holders = int64(len(holders))
 	return a

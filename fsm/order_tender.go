@@ -82,11 +82,12 @@ func (s *state) tendersOf(o *orderRecord, entry *entryRecord, minor int64) (part
 }
 
 // sharesOf calls visit for each tender of a ledger entry, and at least once. Each gets its proportion of every tax rate,
-// and the last what is left, so that they add up to the entry exactly.
-func (s *state) sharesOf(o *orderRecord, q *eventspec.Quote, entry *entryRecord, visit func(holdfast.Tender, taxedSums)) {
+// and the last what is left, so that they add up to the entry exactly, apart from its donation. It returns the tenders of that.
+func (s *state) sharesOf(o *orderRecord, q *eventspec.Quote, entry *entryRecord, visit func(holdfast.Tender, taxedSums)) tenderSums {
 	rest := s.sumsOf(o, q, entry)
 	last := o.tenderAtSale()
-	for t, minor := range s.tendersOf(o, entry, rest.minor()) {
+	donation, tenders := s.divideByTender(o, entry, rest.minor())
+	for t, minor := range tenders {
 		switch minor {
 		case 0:
 		case rest.minor():
@@ -98,6 +99,7 @@ func (s *state) sharesOf(o *orderRecord, q *eventspec.Quote, entry *entryRecord,
 		}
 	}
 	visit(last, rest)
+	return donation
 }
 
 // signedPart is like part for an amount of either sign. It takes nothing from rates that have the other sign.
@@ -180,7 +182,7 @@ func (s *state) revenueByTender(o *orderRecord) (sums tenderSums) {
 	details := s.detailsOf(o)
 	sums = s.tendersOfSale(o, &details)
 	for _, entry := range s.entriesOf(&details) {
-		sums.add(s.tendersOf(o, entry, s.sumsOf(o, &details.Quote, entry).minor()))
+		sums.add(s.tendersOf(o, entry, s.sumsOf(o, &details.Quote, entry).minor()+entry.DonationMinor))
 	}
 	sums.reclassify(s.reclassificationsOf(o))
 	return sums

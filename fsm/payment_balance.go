@@ -9,8 +9,8 @@ import (
 
 // This file pays out refunds, and adds up an order's payments and refunds. docs/concepts/money.md has the rules.
 
-// worth returns the order's revenue, which is also the most that can still be refunded.
-func (d *orderDetails) worth() int64 { return d.RemainingMinor + d.Kept.minor() }
+// worth returns the order's revenue with its donation, which is also the most that can still go back.
+func (d *orderDetails) worth() int64 { return d.RemainingMinor + d.Kept.minor() + d.DonationMinor }
 
 // refundsOnline reports whether a refund of the order would need no staff, and no invoice is open.
 func (s *state) refundsOnline(o *orderRecord) bool {
@@ -34,12 +34,14 @@ type payoutChoice struct {
 	asCredit  bool // the buyer wants credit; what cannot be that goes back as money
 	method    holdfast.PaymentMethod
 	reference string
+
+	withDonation bool // the money of a donation goes back too
 }
 
 // planPayouts returns the refunds that return funds. They have no order yet. planned are those of the same command so far.
 func (s *state) planPayouts(funds []fund, how payoutChoice, planned []refundRecord) (refunds []refundRecord) {
 	for _, f := range funds {
-		for _, source := range s.splitFund(f, planned) {
+		for _, source := range s.splitFund(f, how.withDonation, planned) {
 			r := refundRecord{Payer: f.payer, Payment: source.number, GrantedMs: s.wallMs, AmountMinor: source.minor,
 				Method: source.method, Stage: refundDue}
 			if how.asCredit && s.mayGiveCredit(f) {
@@ -132,7 +134,7 @@ func (s *state) exchangedOf(details *orderDetails) (minor int64) {
 // balanceOf adds up an order's money. refunds are its refundViews.
 func (s *state) balanceOf(o *orderRecord, details *orderDetails, refunds []holdfast.Refund) holdfast.Balance {
 	b := holdfast.Balance{TotalMinor: details.worth(), KeptMinor: details.Kept.minor(), PaidMinor: s.paidFor(o, details),
-		CreditMinor: s.creditOf(o), DueMinor: s.invoiceDue(o, details),
+		DonationMinor: details.DonationMinor, CreditMinor: s.creditOf(o), DueMinor: s.invoiceDue(o, details),
 		ExchangedMinor: s.exchangedOf(details), UnassignedMinor: details.UnassignedMinor}
 	if o.State == holdfast.OrderUnpaid {
 		b.DueMinor = b.TotalMinor

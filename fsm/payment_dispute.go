@@ -187,9 +187,11 @@ func (m *Machine) restoreValue(order orderSlot, minor, remainingMinor, bookedMin
 	kept := m.state.keptAndChargedBack(o)
 	kept = kept.part(min(minor-restored, kept.minor()), &after.quote, feesFirst)
 	after.kept = after.kept.plus(kept)
+	donation := min(minor-restored-kept.minor(), m.state.donationChargedBack(o))
+	after.donation += donation
 	m.setValue(order, &after)
 	m.book(order, m.state.newEntry(order, holdfast.LedgerChargebackReversed, bookedMinor, &before, &after))
-	return restored + kept.minor()
+	return restored + kept.minor() + donation
 }
 
 // keptAndChargedBack returns the kept fees that chargebacks have taken from an order, and not yet given back.

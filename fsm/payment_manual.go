@@ -222,8 +222,8 @@ func (m *Machine) cancelInvoice(c *command.CancelInvoice) holdfast.Outcome {
 	if used, _ := m.state.usedTickets(&o); used.overlaps(value.open) && !c.EvenIfUsed {
 		return holdfast.TicketUsed
 	}
-	refunds := m.state.planPayouts(m.state.fundsOf(&o), payoutChoice{}, nil)
-	worth := value.remaining + value.kept.minor()
+	refunds := m.state.planPayouts(m.state.fundsOf(&o), payoutChoice{withDonation: true}, nil)
+	worth := value.remaining + value.kept.minor() + value.donation
 	entry := m.state.newEntry(order, holdfast.LedgerInvoiceCancelled, worth, &value, &orderValue{})
 	entry.setTenders(refunds, holdfast.TenderInvoice)
 	m.book(order, entry)

@@ -103,6 +103,8 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment pa
 		return holdfast.HoldInPayment
 	case paidSale && (!inPayment || c.Attempt != h.Attempt):
 		return holdfast.AttemptStale
+	case e.donationOf(h) > 0 && (c.SaleKind == holdfast.SoldByInvoice || c.SaleKind == holdfast.SoldComplimentary):
+		return holdfast.DonationNotAllowed
 	case promoValid && c.Amount != e.money(due):
 		return holdfast.AmountMismatch
 	case paidSale && !hasPaymentRules && m.findOrderByPayment([]byte(c.Payment)) != 0,
@@ -275,7 +277,8 @@ func (m *Machine) makeOrder(
 	o.Hold = slot
 	o.RefBytes = uint8(len(ref))
 	copy(o.Ref[:], ref)
-	details.RemainingMinor = details.Quote.TotalMinor
+	details.DonationMinor = details.Quote.DonationMinor
+	details.RemainingMinor = details.Quote.TotalMinor - details.DonationMinor
 	o.Tickets = m.issueTickets(e, h, &details.Quote)
 	if o.Kind == holdfast.SoldComplimentary {
 		m.state.markAsGifts(&o)
@@ -294,6 +297,7 @@ func (m *Machine) makeOrder(
 	sold.State = holdfast.HoldSold
 	sold.Deadline = 0
 	sold.UsualDeadline = 0
+	sold.DonationMinor = 0
 	order = m.addOrder(e, o)
 	m.state.holds.Edit(slot).Order = order
 	m.transitionUnits(e, slot, from, holdfast.Sold)

@@ -52,6 +52,10 @@ func (m *Machine) quoteView(event holdfast.EventID, q query.QuoteRequest) (holdf
 		Account:   e.paymentRules.Account,
 		Attempt:   h.Attempt,
 	}
+	if quote.DonationMinor > 0 {
+		view.DonationMinor = quote.DonationMinor
+		view.LineItems = append(view.LineItems, holdfast.LineItem{Kind: holdfast.LineItemDonation, AmountMinor: quote.DonationMinor})
+	}
 	switch {
 	case m.state.pausedAfterRestore && quote.TotalMinor > 0:
 		view.Refused = holdfast.PaymentsPaused
@@ -317,7 +321,7 @@ func (s *state) ledgerOf(p *paymentRecord) holdfast.Ledger {
 	}
 	if p.Order != 0 {
 		details := s.detailsOf(s.orders.At(p.Order))
-		l.NetSales = details.RemainingMinor
+		l.NetSales = details.RemainingMinor + details.DonationMinor
 		l.RetainedFees = details.Kept.minor()
 		l.Exchanged = s.heldFrom(p.Order) - s.heldBy(s.orders.At(p.Order)) - s.voucherFundsOf(s.orders.At(p.Order), &details)
 	}

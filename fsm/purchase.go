@@ -143,7 +143,7 @@ func (s *state) isWithoutFees(o *orderRecord) bool {
 		}
 	}
 	sold := s.detailsOf(s.orders.At(s.purchaseOf(o).First)).Quote
-	return sold.FeeMinor == 0 && sold.TotalMinor > 0
+	return sold.FeeMinor == 0 && sold.TotalMinor > sold.DonationMinor
 }
 
 // linkViews says how the other orders of its purchase relate to an order, oldest first. A pending change of the order

@@ -231,13 +231,17 @@ func (s *state) refundSources(payer orderSlot, planned []refundRecord) (sources 
 
 // splitFund divides a fund among the payments of its payer, the latest first. Only an invoice and an order with vouchers can have
 // the money of several. At cluster version 1, all of it went back by the method of the latest.
-func (s *state) splitFund(f fund, planned []refundRecord) (parts []refundSource) {
+func (s *state) splitFund(f fund, withDonation bool, planned []refundRecord) (parts []refundSource) {
 	o := s.orders.At(f.payer)
 	details := s.detailsOf(o)
 	if _, vouchers := s.paidByVouchers(&details); vouchers == 0 && !s.isInvoiced(&details) || s.clusterVersion < 2 {
 		return []refundSource{{minor: f.minor, method: s.methodOf(o, &details)}}
 	}
-	for _, source := range slices.Backward(s.refundSources(f.payer, planned)) {
+	sources := s.refundSources(f.payer, planned)
+	if !withDonation {
+		sources = withoutDonation(sources, details.DonationMinor)
+	}
+	for _, source := range slices.Backward(sources) {
 		source.minor = min(source.minor, f.minor)
 		f.minor -= source.minor
 		if source.minor > 0 {

@@ -175,7 +175,10 @@ func (s *state) addToSums(x *orderindex.Index, e *event, o *orderRecord, q *even
 		sum.Event = e.id
 		sum.By = share.Tender
 		sum.ByStaff = o.Kind.ByStaff()
-		sum.TaxBps = q.Rates[share.Class]
+		sum.IsDonation = share.IsDonation
+		if !share.IsDonation {
+			sum.TaxBps = q.Rates[share.Class]
+		}
 		sum.TaxMinor = share.TaxMinor
 		if entry.Kind.HasReceipt() {
 			sum.SalesMinor = share.Minor

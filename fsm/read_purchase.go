@@ -45,6 +45,7 @@ func (m *Machine) PurchaseView(event holdfast.EventID, id holdfast.OrderID) (p h
 func addToBalance(sum, b *holdfast.Balance) {
 	sum.TotalMinor += b.TotalMinor
 	sum.KeptMinor += b.KeptMinor
+	sum.DonationMinor += b.DonationMinor
 	sum.PaidMinor += b.PaidMinor
 	sum.DueMinor += b.DueMinor
 	sum.RefundedMinor += b.RefundedMinor
@@ -67,6 +68,7 @@ func (s *state) addToBreakdown(b *holdfast.Breakdown, o *orderRecord, view *hold
 
 	kept := value.kept.total()
 	b.KeptMinor += kept.Minor
+	b.DonationMinor += value.donation
 
 	credit := value.lines.Total() - value.remaining
 	chargedBack := min(credit, view.Balance.ChargedBackMinor)

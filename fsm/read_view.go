@@ -157,6 +157,10 @@ func (m *Machine) Hold(id holdfast.HoldID) (holdfast.Hold, bool) {
 	var tickets []holdfast.Ticket
 	var orderFee holdfast.Amounts
 	var change *holdfast.ChangeQuote
+	donationMinor := e.donationOf(h)
+	if h.State == holdfast.HoldSold {
+		donationMinor = m.state.detailsOf(m.state.orders.At(h.Order)).DonationMinor
+	}
 	if r, ok := m.pendingChangeOf(id); ok {
 		plan, outcome := m.planChangeOfHold(e, h, r)
 		change = new(m.changeView(e, &plan, outcome))
@@ -180,7 +184,8 @@ func (m *Machine) Hold(id holdfast.HoldID) (holdfast.Hold, bool) {
 		Extended:  h.Extended,
 		Remaining: m.state.clock.Until(h.Deadline),
 
-		Extendable: m.checkExtension(e, h, m.state.buyers.At(h.Buyer).ID) == holdfast.OK,
+		DonationMinor: donationMinor,
+		Extendable:    m.checkExtension(e, h, m.state.buyers.At(h.Buyer).ID) == holdfast.OK,
 	}, true
 }
 
@@ -235,6 +240,7 @@ func (s *state) orderView(slot orderSlot) holdfast.Order {
 		Links:              s.linkViews(o),
 		Payments:           s.paymentViews(o, &details),
 		Refunds:            s.refundViews(o),
+		DonatedMinor:       details.Quote.DonationMinor,
 		Amounts:            details.Quote.Amounts(),
 		OrderFee:           details.Quote.AmountsOf(details.Quote.OrderFee()),
 	}

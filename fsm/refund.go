@@ -24,6 +24,8 @@ type refundPlan struct {
 	after   orderValue     // what the order is worth afterwards
 	entry   entryRecord    // what the ledger gets; its Kind is 0 if nothing is to be booked
 	refunds []refundRecord // how the money goes back: see payOut
+
+	isDonation bool
 }
 
 // nothingBack is the amount of a refund for which the buyer gets nothing.
@@ -266,12 +268,14 @@ func (m *Machine) deductFromPayment(payment paymentSlot, kind holdfast.LedgerEnt
 	return d
 }
 
-// lowerValue takes money from an order's remaining value and then from what was kept, and books an entry about bookedMinor.
+// lowerValue takes money from an order's remaining value, then from what was kept, and last from its donation. It
+// books an entry about bookedMinor.
 func (m *Machine) lowerValue(order orderSlot, kind holdfast.LedgerEntryKind, minor, bookedMinor int64, endsTickets bool) deducted {
 	before := m.state.valueOf(m.state.orders.At(order))
 	after := before
 	fromRemaining := after.takeRemaining(minor)
-	after.takeKept(minor - fromRemaining)
+	fromKept := after.takeKept(minor - fromRemaining)
+	after.takeDonation(minor - fromRemaining - fromKept)
 	m.setValue(order, &after)
 	part := deducted{order: order, minor: minor, remainingMinor: fromRemaining}
 	if endsTickets && fromRemaining > 0 && after.remaining == 0 && !after.open.isEmpty() {

@@ -11,7 +11,7 @@ import (
 
 func init() { handle((*Machine).refund, (*Machine).fillRefundResult) }
 
-// refund refunds tickets, an amount or the fees of a purchase, on all its orders or on none. The seats go back on sale at once,
+// refund refunds tickets, an amount, the fees or the donation of a purchase, on all its orders or on none. The seats go back on sale at once,
 // without waiting for the money to reach the buyer, or else are blocked.
 func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 	s := &m.state
@@ -62,9 +62,14 @@ func (m *Machine) checkRefund(c *command.Refund) (plans refundPlans, _ holdfast.
 		return nil, outcome
 	}
 	named := s.holds.At(hold).Order
-	if c.OnlyFees {
+	switch {
+	case c.OnlyFees:
 		plans, outcome = s.planRefundOfFees(named)
-	} else {
+	case c.OnlyDonation:
+		if plans = s.planDonationRefund(s.orders.At(named), c.IsManual()); len(plans) == 0 {
+			outcome = holdfast.NoDonationToRefund
+		}
+	default:
 		plans, outcome = s.planRequestedRefund(named, c)
 	}
 	if outcome != holdfast.OK {

@@ -72,7 +72,10 @@ func (s *state) divideAmount(minor int64, lines, others []refundLines) (plans re
 		shares[order] += more
 		minor -= more
 	}
-	worthOf := func(l refundLines) int64 { return new(s.detailsOf(s.orders.At(l.order))).worth() + l.unassignedMinor }
+	worthOf := func(l refundLines) int64 {
+		details := s.detailsOf(s.orders.At(l.order))
+		return details.worth() - details.DonationMinor + l.unassignedMinor
+	}
 	for _, l := range lines {
 		whole := s.planRefund(l, 0, false)
 		raiseShare(l.order, whole.owed+whole.counted)
@@ -107,6 +110,7 @@ func (plans refundPlans) payOut(s *state, how payoutChoice) (all []refundRecord)
 			}
 		}
 		unpaid := min(p.owed, s.invoiceDue(o, new(s.detailsOf(o))))
+		how.withDonation = p.isDonation
 		p.refunds = s.planPayouts(takeFunds(funds, p.owed-unpaid, how.manual), how, all)
 		p.entry.setTenders(p.refunds, holdfast.TenderInvoice)
 		all = append(all, p.refunds...)

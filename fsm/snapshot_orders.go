@@ -99,6 +99,7 @@ func quoteField(c *wire.Codec, n wire.Number, q *eventspec.Quote) {
 		wire.Int(c, 9, &q.AddOnsMinor)
 		wire.Int(c, 10, &q.AddOnsDiscountMinor)
 		wire.Array(c, 11, q.Rates[:], wire.Uint)
+		wire.Int(c, 12, &q.DonationMinor)
 	})
 }
 
@@ -135,6 +136,7 @@ func (s *state) detailsFields(d *orderDetails, c *wire.Codec) {
 	wire.Int(c, 17, &d.UnassignedMinor)
 	container.ChainField(c, 18, &s.orderPayments, &d.Payments, (*orderPayment).fields)
 	container.ChainField(c, 19, &s.voucherCharges, &d.Charges, (*voucherCharge).fields)
+	wire.Int(c, 24, &d.DonationMinor)
 	wire.Int(c, 25, &d.ExpiresMs)
 	c.Bool(26, &d.WasReminded)
 	c.Bool(27, &d.IsCardExempt)
@@ -153,6 +155,7 @@ func (s *state) entryFields(x *entryRecord, c *wire.Codec) {
 	c.Bool(10, &x.OrderFee)
 	wire.Array(c, 11, x.Rounding[:], wire.Int)
 	s.issuedFields(c, 12, 13, &x.Issued)
+	wire.Int(c, 16, &x.DonationMinor)
 	if x.Kind < holdfast.LedgerSale || x.Kind > holdfast.LedgerChargebackReversed {
 		c.Fail("a ledger entry of the unknown kind %d", x.Kind)
 	}
@@ -178,6 +181,7 @@ func (x *tenderShare) fields(c *wire.Codec) {
 	wire.Uint(c, 2, &x.Class)
 	wire.Int(c, 3, &x.Minor)
 	wire.Int(c, 4, &x.TaxMinor)
+	c.Bool(5, &x.IsDonation)
 	if x.Tender >= holdfast.TenderCount || x.Class >= eventspec.TaxClasses {
 		c.Fail("a share of the unknown tender %d or tax class %d", x.Tender, x.Class)
 	}

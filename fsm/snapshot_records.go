@@ -30,6 +30,7 @@ func (h *holdRecord) fields(c *wire.Codec) {
 	traitField(c, 15, &h.Network)
 	if h.State != holdfast.HoldSold {
 		wire.Uint(c, 16, &h.UsualDeadline)
+		wire.Int(c, 20, &h.DonationMinor)
 	}
 }
 

@@ -119,7 +119,8 @@ func (s *state) isAtCounter(h *holdRecord) bool {
 	return s.buyers.At(h.Buyer).ID == h.ID.StaffBuyer() && s.expectedOf(h) == nil
 }
 
-// voucherPart returns what vouchers pay of a hold's total. They leave nothing, or an amount that can be charged.
+// voucherPart returns what vouchers pay of a hold's total. They leave nothing, or an amount that can be charged. They never pay
+// for a donation.
 func (s *state) voucherPart(h *holdRecord, totalMinor int64) int64 {
 	e := s.events[h.Event]
 	uses, _ := e.voucherUsesOf(h.ID)
@@ -129,6 +130,7 @@ func (s *state) voucherPart(h *holdRecord, totalMinor int64) int64 {
 			rest -= min(rest, u.ReservedMinor)
 		}
 	}
+	rest = max(rest, min(e.donationOf(h), totalMinor))
 	if rest != totalMinor && rest != 0 && !s.isAtCounter(h) {
 		currency, _ := e.spec.Currency.Rule()
 		rest = max(rest, e.smallestCharge())

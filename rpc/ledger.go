@@ -66,7 +66,7 @@ func (r *reading) ledger(c *query.Call, q query.PeriodRequest) (query.Part[query
 		if b.SalesMinor != 0 || b.CreditsMinor != 0 || b.TaxMinor != 0 || b.ReclassifiedMinor != 0 {
 			gross := b.SalesMinor + b.CreditsMinor
 			total := view.LedgerTotal{Month: month, Test: b.Test, Currency: b.Currency, By: b.By.String(), TaxBps: b.TaxBps,
-				ReclassifiedMinor: b.ReclassifiedMinor, BalanceMinor: gross + b.ReclassifiedMinor}
+				Donation: b.IsDonation, ReclassifiedMinor: b.ReclassifiedMinor, BalanceMinor: gross + b.ReclassifiedMinor}
 			if b.ForVouchers {
 				total.VouchersMinor = gross
 			} else {

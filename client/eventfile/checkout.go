@@ -36,6 +36,8 @@ type Checkout struct {
 	BankTransfer bool `yaml:"bank_transfer,omitempty"`
 	// How many working days the money of a bank transfer has to arrive, at most 15.
 	BankTransferDays uint8 `yaml:"bank_transfer_days,omitempty" default:"5" example:"3"`
+	// Lets buyers add a donation to their order.
+	Donations Donations `yaml:"donations,omitempty"`
 	// List of promotion codes.
 	Promos []Promo `yaml:"promos,omitempty"`
 }
@@ -53,6 +55,7 @@ func (f *Checkout) links(spec any) []link {
 		{&f.Invoices, &s.AllowInvoices},
 		{&f.BankTransfer, &s.BankTransfer},
 		{&f.BankTransferDays, &s.BankTransferDays},
+		{&f.Donations, &s.Donations},
 		{&f.Promos, &s.Promos},
 	}
 }

@@ -66,10 +66,11 @@ type SellRequest struct {
 	Selection
 	// PriceTypes has the price types of the tickets, in the order of seats, best, wheelchair and general. Further
 	// tickets get the event's first type.
-	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"the price types of the tickets, in their order"`
-	PriceMinor *int64   `json:"price_minor,omitempty" help:"what the customer chooses to pay for each ticket that has a price range, such as 15.00"`
-	AccessCode string   `json:"access_code,omitempty" help:"the customer's access code, for its price type and allocation; it counts as one use"`
-	Hold       string   `json:"hold,omitempty" help:"an open hold to sell, instead of a selection"`
+	PriceTypes    []string `json:"price_types,omitempty" cli:"price-type,commas" help:"the price types of the tickets, in their order"`
+	PriceMinor    *int64   `json:"price_minor,omitempty" help:"what the customer chooses to pay for each ticket that has a price range, such as 15.00"`
+	DonationMinor *int64   `json:"donation_minor,omitempty" help:"what the customer donates on top, such as 5.00"`
+	AccessCode    string   `json:"access_code,omitempty" help:"the customer's access code, for its price type and allocation; it counts as one use"`
+	Hold          string   `json:"hold,omitempty" help:"an open hold to sell, instead of a selection"`
 
 	By        string `json:"by" help:"cash, card, invoice or complimentary"`
 	Paid      bool   `json:"paid,omitempty" help:"the invoice is paid already; otherwise it is open"`

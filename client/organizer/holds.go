@@ -36,9 +36,10 @@ type BoxOfficeHoldRequest struct {
 	// Seats and standing tickets by their numbers, as a hold lists them. They come before the selection.
 	SeatIndexes []holdfast.SeatIndex `json:"seat_indexes,omitempty" cli:"-"`
 	Selection
-	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"those of the tickets, in their order"`
-	PriceMinor *int64   `json:"price_minor,omitempty" help:"what the customer chooses to pay for each ticket that has a price range, such as 15.00"`
-	AccessCode string   `json:"access_code,omitempty" help:"the customer's access code, for its price type and allocation; it counts as one use"`
+	PriceTypes    []string `json:"price_types,omitempty" cli:"price-type,commas" help:"those of the tickets, in their order"`
+	PriceMinor    *int64   `json:"price_minor,omitempty" help:"what the customer chooses to pay for each ticket that has a price range, such as 15.00"`
+	DonationMinor *int64   `json:"donation_minor,omitempty" help:"what the customer donates on top, such as 5.00"`
+	AccessCode    string   `json:"access_code,omitempty" help:"the customer's access code, for its price type and allocation; it counts as one use"`
 }
 
 // GetHold reads a hold. One that has expired or was released is refused.

@@ -96,17 +96,19 @@ type Receipt struct {
 	DueOn         string `json:"due_on,omitempty"` // the last day on which to pay an invoice, such as 2027-03-12
 	PayTo         string `json:"pay_to,omitempty"`
 
-	Title    string        `json:"title"` // of the event
-	Currency string        `json:"currency"`
-	Lines    []ReceiptLine `json:"lines"`
-	Taxes    []TaxTotal    `json:"taxes"` // the sums of the lines
-	// PaymentMethods divides the same sums by how the money moved when the document was issued.
+	Title         string        `json:"title"` // of the event
+	Currency      string        `json:"currency"`
+	Lines         []ReceiptLine `json:"lines"`
+	Taxes         []TaxTotal    `json:"taxes"`                    // the sums of the lines
+	DonationMinor int64         `json:"donation_minor,omitempty"` // in no line, and confirmed on a page of its own
+	// PaymentMethods divides the same sums, and the donation, by how the money moved when the document was issued.
 	PaymentMethods []ReceiptShare `json:"payment_methods"`
 }
 
 // ReceiptShare is the part of a document that has one payment method and one tax rate.
 type ReceiptShare struct {
-	By string `json:"by"` // payment (online), cash, card, transfer, invoice, exchange or refund_due
+	By       string `json:"by"`                 // payment (online), cash, card, transfer, invoice, exchange or refund_due
+	Donation bool   `json:"donation,omitempty"` // it has no tax rate
 	TaxTotal
 }
 

@@ -29,8 +29,9 @@ type OrderBasics struct {
 	TicketsValid bool         `json:"tickets_valid"` // at least one ticket has the status valid
 	Seats        []TicketSeat `json:"seats"`         // those of the tickets, except seats that are on sale again
 
-	Amount   holdfast.Money `json:"amount"`              // as sold; refunds do not change it
-	OrderFee *Amounts       `json:"order_fee,omitempty"` // it and the tickets add up to the amount
+	Amount       holdfast.Money `json:"amount"`                  // as sold; refunds do not change it
+	OrderFee     *Amounts       `json:"order_fee,omitempty"`     // it, the tickets and the donation add up to the amount
+	DonatedMinor int64          `json:"donated_minor,omitempty"` // as sold
 	holdfast.Balance
 
 	Links []OrderLink `json:"links,omitempty"` // the orders that exchanges and add-ons have linked to it, oldest first
@@ -184,11 +185,12 @@ type TicketImport struct {
 // LedgerEntry is a ledger entry. AmountMinor is the sum that it is about, and the other amounts say how it changes the
 // organizer's revenue.
 type LedgerEntry struct {
-	Kind        string     `json:"kind"`
-	At          string     `json:"at"` // RFC 3339, in UTC
-	AmountMinor int64      `json:"amount_minor"`
-	Tickets     []string   `json:"tickets,omitempty"` // names
-	Receipt     string     `json:"receipt,omitempty"` // the number of its receipt or credit note
-	Taxes       []TaxTotal `json:"taxes,omitempty"`   // the change of the revenue, by tax rate
+	Kind          string     `json:"kind"`
+	At            string     `json:"at"` // RFC 3339, in UTC
+	AmountMinor   int64      `json:"amount_minor"`
+	Tickets       []string   `json:"tickets,omitempty"`        // names
+	Receipt       string     `json:"receipt,omitempty"`        // the number of its receipt or credit note
+	Taxes         []TaxTotal `json:"taxes,omitempty"`          // the change of the revenue, by tax rate
+	DonationMinor int64      `json:"donation_minor,omitempty"` // part of the price and the total, and not of the taxes
 	Amounts
 }

@@ -136,14 +136,15 @@ var PreviewRefund = define[RefundRequest, RefundPreview](
 		Summary: "Show what a refund would give the buyer"},
 )
 
-// RefundRequest has one of all, tickets, seats and only_fees, or only an amount.
+// RefundRequest has one of all, tickets, seats, only_fees and only_donation, or only an amount.
 type RefundRequest struct {
 	OrderAction
 
-	All      bool     `json:"all,omitempty" help:"all tickets that are left: of the purchase, or of one later order if you name that"`
-	Tickets  []string `json:"tickets,omitempty" cli:"ticket" help:"each by its number in the order, or by the name or id of any ticket of the purchase"`
-	Seats    []string `json:"seats,omitempty" cli:"seat" help:"each as SECTION/ROW/NUMBER, or one ticket of a ticket type or add-on"`
-	OnlyFees bool     `json:"only_fees,omitempty" help:"only the booking fees, of the whole purchase; all tickets stay valid"`
+	All          bool     `json:"all,omitempty" help:"all tickets that are left: of the purchase, or of one later order if you name that"`
+	Tickets      []string `json:"tickets,omitempty" cli:"ticket" help:"each by its number in the order, or by the name or id of any ticket of the purchase"`
+	Seats        []string `json:"seats,omitempty" cli:"seat" help:"each as SECTION/ROW/NUMBER, or one ticket of a ticket type or add-on"`
+	OnlyFees     bool     `json:"only_fees,omitempty" help:"only the booking fees, of the whole purchase; all tickets stay valid"`
+	OnlyDonation bool     `json:"only_donation,omitempty" help:"only the donation, which other refunds leave alone"`
 	// What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.
 	AmountMinor *int64 `json:"amount_minor,omitempty" help:"what the buyer gets, such as 12.50"`
 	KeepSeats   bool   `json:"keep_seats,omitempty" help:"block the seats instead of putting them on sale again"`
@@ -181,7 +182,7 @@ type RefundPreview struct {
 
 // RefundPart is a part of a refund's amount.
 type RefundPart struct {
-	Kind        string `json:"kind"`           // ticket, order_fee, kept_fees, kept_price, refunded_fees, credit, chargeback or rounding
+	Kind        string `json:"kind"`           // ticket, order_fee, kept_fees, kept_price, refunded_fees, credit, chargeback, rounding or donation
 	Seat        string `json:"seat,omitempty"` // of a ticket
 	AmountMinor int64  `json:"amount_minor"`   // negative for what the buyer does not get
 }

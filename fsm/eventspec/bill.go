@@ -23,6 +23,7 @@ type Quote struct {
 	TaxMinor            int64 // tax that is added on top of the discounted seats and the fees
 	TaxIncludedMinor    int64 // tax that is already contained in the prices
 	TotalMinor          int64
+	DonationMinor       int64 `cbor:",omitzero"` // part of TotalMinor, and of no other field
 	Rates               TaxRates
 }
 
@@ -208,7 +209,7 @@ func (q *Quote) OrderFee() Line {
 	return Line{FeeMinor: q.OrderFeeMinor, TaxMinor: tax, FeeTaxMinor: tax}
 }
 
-// Amounts returns the order's totals.
+// Amounts returns the order's totals without its donation.
 func (q *Quote) Amounts() holdfast.Amounts {
 	return holdfast.Amounts{PriceMinor: q.SeatsMinor, DiscountMinor: -q.DiscountMinor, FeesMinor: q.FeeMinor,
 		TaxMinor: q.TaxMinor, TaxIncludedMinor: q.TaxIncludedMinor}

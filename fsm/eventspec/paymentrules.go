@@ -50,6 +50,8 @@ type PaymentRules struct {
 	// days; 0 means holdfast.BankTransferDaysDefault.
 	BankTransfer     bool  `cbor:"20,keyasint,omitzero"`
 	BankTransferDays uint8 `cbor:"21,keyasint,omitzero"`
+
+	Donations Donations `cbor:"24,keyasint,omitzero"`
 }
 
 // Promo is a promotion code: a discount on the seats by percentage or amount.
@@ -127,7 +129,7 @@ func (c *PaymentRules) validate() error {
 		return invalid("checkout.bank_transfer_days", "%d working days, at most %d", c.BankTransferDays, holdfast.BankTransferDaysMax)
 	}
 	return cmp.Or(c.FeeTax.validate("checkout.tax.fees"), c.AddOnTax.validate("checkout.tax.add_ons"),
-		c.validateMethods(), c.validatePromos())
+		c.validateMethods(), c.validatePromos(), c.Donations.validate())
 }
 
 // validateMethods checks only the form of the names, because the provider's list changes.
@@ -200,6 +202,9 @@ func (s *Spec) validateChargeLimits() error {
 		return nil
 	})
 	text := func(minor int64) string { return holdfast.Money{AmountMinor: minor, Currency: s.Currency}.Decimal() }
+	if s.PaymentRules.Donations.MaxMinor > rule.ChargeMax {
+		return invalid("checkout.donations.max", "the payment provider charges at most %s %s", text(rule.ChargeMax), s.Currency)
+	}
 	for i, t := range s.Tiers {
 		if s.FullPrice(holdfast.TierIndex(i), t.Range.MaxMinor) > rule.ChargeMax {
 			return invalid(fmt.Sprintf("tiers[%d].max_price", i), "the payment provider charges at most %s %s, with fees and tax",

@@ -173,9 +173,10 @@ func (s *Spec) validatePrices() error {
 	})
 }
 
-// NeedsNoPayment reports whether nothing has a price, not even an add-on. A total of zero has no fees.
+// NeedsNoPayment reports whether nothing has a price, not even an add-on, and buyers cannot donate. A total of zero has no fees.
 func (s *Spec) NeedsNoPayment() bool {
-	return s.IsFree() && !slices.ContainsFunc(s.Tiers, func(t Tier) bool { return !t.Removed && t.PriceMinor > 0 })
+	return s.IsFree() && !s.PaymentRules.Donations.AreTaken() &&
+		!slices.ContainsFunc(s.Tiers, func(t Tier) bool { return !t.Removed && t.PriceMinor > 0 })
 }
 
 // IsFree reports whether no ticket has a price, in any price type or step. Add-ons may have one.

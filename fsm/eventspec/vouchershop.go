@@ -67,6 +67,7 @@ func (s *Spec) validateVoucherShop() error {
 		{"checkout.tax", "VAT or sales tax: that is due on the tickets that vouchers buy", rules.TaxBps != 0 ||
 			rules.FeeTax.Bps != 0 || rules.AddOnTax.Bps != 0},
 		{"checkout.promos", "promo codes", len(rules.Promos) > 0},
+		{"checkout.donations", "donations", rules.Donations.AreTaken()},
 		{"queue", "waiting room", s.Queue.Enabled},
 		{"phases", "sale phases", len(s.Phases) > 0},
 		{"transfers", "transfers: a voucher is given away with its code", s.Transfers.Enabled},

@@ -19,6 +19,8 @@ type Balance struct {
 	TotalMinor int64 `json:"total_minor" cbor:",omitzero"`
 	// KeptMinor is the part of the total that the organizer has kept of refunded or exchanged tickets.
 	KeptMinor int64 `json:"kept_minor" cbor:",omitzero"`
+	// DonationMinor is the part of the total that the buyer has donated.
+	DonationMinor int64 `json:"donation_minor,omitempty" cbor:",omitzero"`
 	// PaidMinor is what the buyer has paid for this order, including a card payment that is not captured yet.
 	PaidMinor      int64 `json:"paid_minor" cbor:",omitzero"`
 	CreditMinor    int64 `json:"credit_minor" cbor:",omitzero"`    // came from the tickets that this order replaces

@@ -22,6 +22,8 @@ type Hold struct {
 	// price steps.
 	Tickets  []Ticket `cbor:",omitzero"`
 	OrderFee Amounts  `cbor:",omitzero"`
+	// DonationMinor is the part of that bill that the buyer gives on top.
+	DonationMinor int64 `cbor:",omitzero"`
 	// Amount is the price of the seats. While a payment is in progress, Amount also includes any discount, fees and
 	// tax.
 	Amount Money
@@ -74,7 +76,7 @@ func (h *Hold) Total() Money {
 	if h.State != HoldHeld || len(h.Tickets) == 0 {
 		return h.Amount
 	}
-	total := h.OrderFee.Total()
+	total := h.OrderFee.Total() + h.DonationMinor
 	for _, t := range h.Tickets {
 		total += t.Amounts.Total()
 	}
@@ -94,12 +96,13 @@ func (h *Hold) TimeLeft() time.Duration {
 // Quote is the price of a hold, as the shard will require it when a payment begins.
 type Quote struct {
 	ClusterIdentity
-	// Tickets and OrderFee add up to Total, and so do LineItems. For an unpaid order, Tickets has those that are not
+	// Tickets, OrderFee and DonationMinor add up to Total, and so do LineItems. For an unpaid order, Tickets has those that are not
 	// refunded, and Total is less than their sum if the order was given credit. So it is for an exchange.
-	Tickets   []Ticket
-	OrderFee  Amounts `cbor:",omitzero"`
-	LineItems []LineItem
-	Total     Money
+	Tickets       []Ticket
+	OrderFee      Amounts `cbor:",omitzero"`
+	DonationMinor int64   `cbor:",omitzero"`
+	LineItems     []LineItem
+	Total         Money
 	// Vouchers pay a part of the bill, and Total is the rest. A payment of that must have CaptureAutomatic.
 	Vouchers      []AppliedVoucher `cbor:",omitempty"`
 	Refused       Outcome          // why BeginPayment would be refused, or 0

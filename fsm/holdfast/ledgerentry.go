@@ -25,9 +25,12 @@ func (e LedgerEntry) Amounts() (sum Amounts) {
 	return sum
 }
 
-// Taxes returns the sum of the entry's parts by tax rate.
+// Taxes returns the sum of the entry's parts by tax rate. A donation has none, and is left out.
 func (e LedgerEntry) Taxes() (all Taxes) {
 	for _, part := range e.Parts {
+		if part.Kind == PartDonation {
+			continue
+		}
 		price, fees := part.Taxed()
 		all.Add(price)
 		all.Add(fees)
@@ -35,12 +38,22 @@ func (e LedgerEntry) Taxes() (all Taxes) {
 	return all
 }
 
+// DonationMinor returns the part of the entry that is a donation. It is negative if that goes back.
+func (e LedgerEntry) DonationMinor() int64 {
+	for _, part := range e.Parts {
+		if part.Kind == PartDonation {
+			return part.Amounts.Total()
+		}
+	}
+	return 0
+}
+
 // RefundsOnlyFees reports whether the entry gives back fees, and neither a ticket nor any other money.
 func (e LedgerEntry) RefundsOnlyFees() bool {
 	var feesMinor int64
 	for _, part := range e.Parts {
 		switch part.Kind {
-		case PartTicket:
+		case PartTicket, PartDonation:
 			return false
 		case PartOrderFee, PartRefundedFees:
 			feesMinor -= part.Amounts.Total()
@@ -136,10 +149,12 @@ const (
 	// PartRefundedFees is the fees of tickets that stay valid, refunded alone. A positive one offsets that against a ticket
 	// that ends now.
 	PartRefundedFees LedgerPartKind = 8
+	// PartDonation is a gift of money, or its return. Only its PriceMinor is set.
+	PartDonation LedgerPartKind = 9
 )
 
 var ledgerPartKindNames = []string{"", "ticket", "order_fee", "kept_fees", "credit", "rounding", "kept_price",
-	"chargeback", "refunded_fees"}
+	"chargeback", "refunded_fees", "donation"}
 
 func (k LedgerPartKind) String() string {
 	return enumName(ledgerPartKindNames, "ledger_part_kind_", uint8(k))

@@ -21,12 +21,14 @@ type Order struct {
 	// The fields below are not set in the Order that Client.Sell returns; use GetOrder to read them.
 	Code OrderCode
 	// Tickets has every ticket that was sold: Tickets[i] has the number i+1. Together with OrderFee they add up to
-	// Amounts, whose total is Amount. Refunds change none of these amounts.
+	// Amounts, whose total is Amount less DonatedMinor. Refunds change none of these amounts.
 	Tickets []Ticket
 	// OrderFee is the fee for the whole order, with its tax. It is refunded with the last ticket of the purchase.
 	OrderFee Amounts `cbor:",omitzero"`
 	Amounts  Amounts
 	Entries  []LedgerEntry // the order's ledger, oldest first; the first entry is the sale
+	// DonatedMinor is what the buyer gave on top at the sale. Balance.DonationMinor is what has not gone back of it.
+	DonatedMinor int64 `cbor:",omitzero"`
 	// Transfers has every transfer of one of the tickets to a friend, oldest first.
 	Transfers []Transfer `cbor:",omitempty"`
 
@@ -56,7 +58,7 @@ type Order struct {
 	// ReturnUntil is the deadline for returning the order because of a postponement. It may have passed. It is zero if
 	// the order was bought after the latest postponement, or if that allows no returns.
 	ReturnUntil time.Time
-	// RemainingMinor is Amount minus refunds, exchanges, chargebacks and Balance.KeptMinor. For an unpaid order, it
+	// RemainingMinor is Amount minus the donation, refunds, exchanges, chargebacks and Balance.KeptMinor. For an unpaid order, it
 	// is the amount to pay.
 	RemainingMinor int64
 	// Disputed is true while the buyer's bank disputes the payment, and after a lost dispute. The tickets are

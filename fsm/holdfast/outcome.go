@@ -244,6 +244,10 @@ const (
 	PriceTypeLimit Outcome = 47
 	// PriceOutOfRange: the chosen price is outside the ticket's range, or the ticket has a fixed price.
 	PriceOutOfRange Outcome = 125
+	// DonationNotAllowed: the event takes no donation of this amount, or the sale is by invoice or complimentary.
+	DonationNotAllowed Outcome = 126
+	// NoDonationToRefund: the purchase has no donation, or it has gone back.
+	NoDonationToRefund Outcome = 127
 	// WheelchairLimit: the order would have more wheelchair spaces than the event allows.
 	WheelchairLimit Outcome = 48
 	// CompanionAlone: the order would have a companion seat without a wheelchair space, or more than three for each.
@@ -407,6 +411,7 @@ func Outcomes() []Outcome {
 		SearchTooLong,
 		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, SeatOrphaned,
 		AddOnUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit, TierLimit, PriceOutOfRange, NetworkAtLimit,
+		DonationNotAllowed, NoDonationToRefund,
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
 		AttemptOver, AttemptsExhausted, AmountTooSmall, VoucherNotAccepted, VoucherLimit, VoucherUnusable,
 		PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
@@ -615,6 +620,11 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"price_out_of_range",
 		"this price cannot be chosen for these tickets; nothing was changed: choose one between the minimum and the maximum",
 	},
+	DonationNotAllowed: {
+		"donation_not_allowed",
+		"this donation is above the event's maximum, or the sale is by invoice or complimentary; nothing was changed",
+	},
+	NoDonationToRefund: {"no_donation_to_refund", "the order has no donation, or it has gone back already; nothing was refunded"},
 	WheelchairLimit: {
 		"wheelchair_limit",
 		"more wheelchair spaces than one order may have; no seats were reserved: choose fewer, or ask the organizer",

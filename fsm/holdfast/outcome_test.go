@@ -104,6 +104,8 @@ const pinnedOutcomes = `
 29 tier_limit
 125 price_out_of_range
 39 network_at_limit
+126 donation_not_allowed
+127 no_donation_to_refund
 50 attempt_stale
 51 amount_mismatch
 52 payment_reused

@@ -199,9 +199,10 @@ const (
 	LineItemFee         LineItemKind = 3
 	LineItemTax         LineItemKind = 4 // added to the total
 	LineItemTaxIncluded LineItemKind = 5 // included in the other line items; not added
+	LineItemDonation    LineItemKind = 6
 )
 
-var lineItemKindNames = []string{"", "seats", "discount", "fee", "tax", "tax_included"}
+var lineItemKindNames = []string{"", "seats", "discount", "fee", "tax", "tax_included", "donation"}
 
 func (k LineItemKind) String() string {
 	return enumName(lineItemKindNames, "line_item_kind_", uint8(k))

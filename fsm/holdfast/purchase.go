@@ -32,6 +32,7 @@ type Breakdown struct {
 	DiscountMinor int64 `cbor:",omitzero"` // negative; with the fees and the tax that it saves
 	RoundingMinor int64 `cbor:",omitzero"` // fees and tax are rounded for a whole sale, and not for each ticket
 	OrderFeeMinor int64 `cbor:",omitzero"`
+	DonationMinor int64 `cbor:",omitzero"`
 	KeptMinor     int64 `cbor:",omitzero"` // what the organizer has kept of tickets that have ended
 	// These three are negative: money that has gone back to the buyer although the tickets stay.
 	RefundedFeesMinor int64 `cbor:",omitzero"`

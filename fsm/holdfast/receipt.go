@@ -44,14 +44,16 @@ type Receipt struct {
 
 	Currency Currency
 	Lines    []ReceiptLine // money that goes back is negative
-	// Shares divides the lines by payment method and then by tax rate, as the money moved when the document was issued.
+	// DonationMinor is in no line, because it pays for nothing. It is confirmed apart from them.
+	DonationMinor int64 `cbor:",omitzero"`
+	// Shares divides the lines and the donation by payment method and then by tax rate, as the money moved when the document was issued.
 	Shares []TenderShare `cbor:",omitempty"`
 }
 
 // IsCreditNote reports whether the document takes money back.
 func (r *Receipt) IsCreditNote() bool { return !r.Kind.HasReceipt() }
 
-// Taxes returns the sums of the lines by rate.
+// Taxes returns the sums of the lines by rate. They do not contain DonationMinor.
 func (r *Receipt) Taxes() (all Taxes) {
 	for _, line := range r.Lines {
 		all.Add(line.Taxed)

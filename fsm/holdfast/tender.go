@@ -43,7 +43,8 @@ func (m PaymentMethod) Tender() Tender {
 
 // TenderShare is the part of a receipt or credit note that has one tender and one tax rate.
 type TenderShare struct {
-	Tender Tender `cbor:",omitzero"`
+	Tender     Tender `cbor:",omitzero"`
+	IsDonation bool   `cbor:",omitzero"` // it has no tax rate
 	Taxed
 }
 

@@ -14,8 +14,9 @@ type LedgerTotal struct {
 	Month    holdfast.Period   `json:"month"` // such as 2027-03, in the time zone of each venue
 	Test     bool              `json:"test"`  // of events whose payments are in test mode
 	Currency holdfast.Currency `json:"currency"`
-	By       string            `json:"by"`      // payment (online), cash, card, transfer, invoice, exchange or refund_due
-	TaxBps   uint16            `json:"tax_bps"` // the rate, in hundredths of a percent
+	By       string            `json:"by"`                                  // payment (online), cash, card, transfer, invoice, exchange or refund_due
+	TaxBps   uint16            `json:"tax_bps"`                             // the rate, in hundredths of a percent
+	Donation bool              `json:"donation,omitempty" cbor:",omitzero"` // the sum is of donations, which have no tax rate
 
 	SalesMinor   int64 `json:"sales_minor"`   // the receipts, with tax
 	CreditsMinor int64 `json:"credits_minor"` // the credit notes, with tax; money that went back is negative
@@ -44,14 +45,14 @@ func (t *LedgerTotal) AddAmounts(other LedgerTotal) {
 	t.VouchersMinor += other.VouchersMinor
 }
 
-// LedgerTotals is sorted by month, real money first, and then by currency, payment method and rate.
+// LedgerTotals is sorted by month, real money first, and then by currency, payment method and rate. Donations follow the rates.
 type LedgerTotals []LedgerTotal
 
 // Add adds t to the total of its month, mode, currency, payment method and rate.
 func (all *LedgerTotals) Add(t LedgerTotal) {
 	at, found := slices.BinarySearchFunc(*all, t, func(a, b LedgerTotal) int {
 		return cmp.Or(cmp.Compare(a.Month, b.Month), compareModes(a.Test, b.Test), cmp.Compare(a.Currency, b.Currency),
-			cmp.Compare(a.By, b.By), cmp.Compare(a.TaxBps, b.TaxBps))
+			cmp.Compare(a.By, b.By), compareModes(a.Donation, b.Donation), cmp.Compare(a.TaxBps, b.TaxBps))
 	})
 	if found {
 		(*all)[at].AddAmounts(t)

@@ -280,6 +280,9 @@ func (t *StatementTally) AddOrder(o *holdfast.Order) {
 			break
 		}
 		for _, part := range entry.Parts {
+			if part.Kind == holdfast.PartDonation { // it is the organizer's alone
+				continue
+			}
 			proceeds := &t.sum.Proceeds
 			if !hasTickets || part.Kind == holdfast.PartTicket && o.Tickets[part.Ticket-1].AddOn {
 				proceeds = &t.sum.AddOns

@@ -200,6 +200,12 @@ var accessTable = map[string]access{
 		signedIn: refused(403),
 		body:     shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{{PriceType: "adult"}}},
 	},
+	"POST /api/v1/holds/{hold}/donation": {
+		stranger: refused(401),
+		other:    refused(403),
+		signedIn: refused(403),
+		body:     shop.DonationRequest{AmountMinor: new(int64)},
+	},
 	beginPayment: {
 		stranger: refused(401),
 		other:    refused(403),

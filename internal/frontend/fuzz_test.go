@@ -286,6 +286,7 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 			}
 		}
 		call("POST /api/v1/holds/{hold}/price-types", in)
+		call("POST /api/v1/holds/{hold}/donation", shop.DonationRequest{AmountMinor: new(int64)})
 	case f.oneIn(10):
 		call("DELETE /api/v1/holds/{hold}", nil)
 		v.hold = ""

@@ -312,10 +312,21 @@ paths:
       - {$ref: "#/components/parameters/idempotency"}
     post:
       operationId: postPriceTypes
-      summary: Choose price types, such as child, for seats; a payment under way is cancelled
+      summary: Choose price types, such as child, or prices within a range for seats; a payment under way is cancelled
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PriceTypes"}}}}
       responses:
         "200": {description: The hold with its new price, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/holds/{hold}/donation:
+    parameters:
+      - {$ref: "#/components/parameters/hold"}
+      - {$ref: "#/components/parameters/idempotency"}
+    post:
+      operationId: postDonation
+      summary: Add, change or remove the buyer's donation; a payment under way is cancelled
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Donation"}}}}
+      responses:
+        "200": {description: The hold with its new total, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/holds/{hold}/checkout:
     parameters:
@@ -868,6 +879,13 @@ components:
         tiers: {items: {$ref: '#/components/schemas/Tier'}, type: array}
         sections: {items: {$ref: '#/components/schemas/Section'}, type: array}
         allocations: {items: {type: string}, type: array}
+        donations:
+          properties:
+            max_minor: {type: integer}
+            purpose: {type: string, description: 'one line, in the organizer''s words'}
+          type: object
+          required: [max_minor]
+          description: present if buyers can add a donation
         phases: {items: {$ref: '#/components/schemas/Phase'}, type: array}
         questions: {items: {$ref: '#/components/schemas/Question'}, type: array}
         queue: {$ref: '#/components/schemas/Queue'}
@@ -1174,6 +1192,13 @@ components:
       type: object
       required: [state, wish, receipt, ballot]
       description: BallotEntry is the visitor's entry in a ballot.
+    Donation:
+      properties:
+        amount_minor: {type: integer, description: at most the event's donations.max_minor; 0 removes the donation}
+      additionalProperties: false
+      type: object
+      required: [amount_minor]
+      description: Donation sets what the buyer gives on top of a hold's price.
     PriceTypes:
       properties:
         seats:
@@ -1313,7 +1338,8 @@ components:
         event: {type: string}
         state: {type: string, enum: [held, paying, closing, sold, cancelling]}
         seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
-        order_fee_minor: {type: integer, description: 'The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.'}
+        order_fee_minor: {type: integer, description: 'The fee for the whole order, with its tax. It, the donation and the prices of the seats add up to the amount.'}
+        donation_minor: {type: integer}
         amount: {$ref: '#/components/schemas/Money', description: with fees and tax}
         deadline_ms: {type: integer}
         remaining_ms: {type: integer}
@@ -1454,9 +1480,11 @@ components:
         tickets_valid: {type: boolean, description: at least one ticket has the status valid}
         seats: {items: {$ref: '#/components/schemas/TicketSeat'}, type: array, description: 'those of the tickets, except seats that are on sale again'}
         amount: {$ref: '#/components/schemas/Money', description: as sold; refunds do not change it}
-        order_fee: {$ref: '#/components/schemas/Amounts', description: it and the tickets add up to the amount}
+        order_fee: {$ref: '#/components/schemas/Amounts', description: 'it, the tickets and the donation add up to the amount'}
+        donated_minor: {type: integer, description: as sold}
         total_minor: {type: integer, description: 'total_minor is what the order is worth now: its amount, less what was refunded, exchanged or charged back.'}
         kept_minor: {type: integer, description: kept_minor is the part of the total that the organizer has kept of refunded or exchanged tickets.}
+        donation_minor: {type: integer, description: donation_minor is the part of the total that the buyer has donated.}
         paid_minor: {type: integer, description: 'paid_minor is what the buyer has paid for this order, including a card payment that is not captured yet.'}
         credit_minor: {type: integer, description: came from the tickets that this order replaces}
         due_minor: {type: integer, description: the buyer has yet to pay it}
@@ -1545,6 +1573,7 @@ components:
         tax_included_minor: {type: integer}
         total_minor: {type: integer, description: 'total_minor is what the order is worth now: its amount, less what was refunded, exchanged or charged back.'}
         kept_minor: {type: integer, description: kept_minor is the part of the total that the organizer has kept of refunded or exchanged tickets.}
+        donation_minor: {type: integer, description: donation_minor is the part of the total that the buyer has donated.}
         paid_minor: {type: integer, description: 'paid_minor is what the buyer has paid for this order, including a card payment that is not captured yet.'}
         credit_minor: {type: integer, description: came from the tickets that this order replaces}
         due_minor: {type: integer, description: the buyer has yet to pay it}

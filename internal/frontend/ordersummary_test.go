@@ -29,7 +29,7 @@ func TestBillAddsUp(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	bill := ordersummary.NewBill(&spec, event.Layout, tickets, holdfast.Amounts{FeesMinor: 70, TaxMinor: 7},
+	bill := ordersummary.NewBill(&spec, event.Layout, tickets, holdfast.Amounts{FeesMinor: 70, TaxMinor: 7}, 0,
 		holdfast.Money{AmountMinor: 1900})
 	const want = "[{A  2 1022} {B  1 511} {A  1 311} {Order fee  0 77} {Credit  0 -21}]"
 	if got := fmt.Sprint(bill.LineItems); got != want {
@@ -73,7 +73,7 @@ func TestBillKnowsItsFeesExactly(t *testing.T) {
 			charged += quote.AmountsOf(line).Total()
 		}
 		check := func(when string, want int64) {
-			bill := ordersummary.NewBill(&spec, event.Layout, tickets, fee,
+			bill := ordersummary.NewBill(&spec, event.Layout, tickets, fee, 0,
 				holdfast.Money{AmountMinor: quote.TotalMinor})
 			if bill.LineItems[0].AmountMinor != want {
 				t.Fatalf("%s, with %+v: the rows are %v, want %d first", when, spec.PaymentRules, bill.LineItems, want)

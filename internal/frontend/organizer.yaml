@@ -2674,6 +2674,7 @@ components:
         add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: 'those of the tickets, in their order'}
         price_minor: {type: integer, description: 'what the customer chooses to pay for each ticket that has a price range, such as 15.00'}
+        donation_minor: {type: integer, description: 'what the customer donates on top, such as 5.00'}
         access_code: {type: string, description: 'the customer''s access code, for its price type and allocation; it counts as one use'}
       additionalProperties: false
       type: object
@@ -3448,9 +3449,11 @@ components:
         tickets_valid: {type: boolean, description: at least one ticket has the status valid}
         seats: {items: {$ref: '#/components/schemas/TicketSeat'}, type: array, description: 'those of the tickets, except seats that are on sale again'}
         amount: {$ref: '#/components/schemas/Money', description: as sold; refunds do not change it}
-        order_fee: {$ref: '#/components/schemas/Amounts', description: it and the tickets add up to the amount}
+        order_fee: {$ref: '#/components/schemas/Amounts', description: 'it, the tickets and the donation add up to the amount'}
+        donated_minor: {type: integer, description: as sold}
         total_minor: {type: integer, description: 'total_minor is what the order is worth now: its amount, less what was refunded, exchanged or charged back.'}
         kept_minor: {type: integer, description: kept_minor is the part of the total that the organizer has kept of refunded or exchanged tickets.}
+        donation_minor: {type: integer, description: donation_minor is the part of the total that the buyer has donated.}
         paid_minor: {type: integer, description: 'paid_minor is what the buyer has paid for this order, including a card payment that is not captured yet.'}
         credit_minor: {type: integer, description: came from the tickets that this order replaces}
         due_minor: {type: integer, description: the buyer has yet to pay it}
@@ -3924,6 +3927,7 @@ components:
         tickets: {items: {type: string}, type: array, description: names}
         receipt: {type: string, description: the number of its receipt or credit note}
         taxes: {items: {$ref: '#/components/schemas/TaxTotal'}, type: array, description: 'the change of the revenue, by tax rate'}
+        donation_minor: {type: integer, description: 'part of the price and the total, and not of the taxes'}
         price_minor: {type: integer}
         discount_minor: {type: integer}
         fees_minor: {type: integer}
@@ -3948,6 +3952,7 @@ components:
         currency: {type: string, pattern: '^[a-z]{3}$'}
         by: {type: string, description: 'payment (online), cash, card, transfer, invoice, exchange or refund_due'}
         tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
+        donation: {type: boolean, description: 'the sum is of donations, which have no tax rate'}
         sales_minor: {type: integer, description: 'the receipts, with tax'}
         credits_minor: {type: integer, description: 'the credit notes, with tax; money that went back is negative'}
         net_minor: {type: integer, description: 'both together, without tax'}
@@ -4041,9 +4046,11 @@ components:
         tickets_valid: {type: boolean, description: at least one ticket has the status valid}
         seats: {items: {$ref: '#/components/schemas/TicketSeat'}, type: array, description: 'those of the tickets, except seats that are on sale again'}
         amount: {$ref: '#/components/schemas/Money', description: as sold; refunds do not change it}
-        order_fee: {$ref: '#/components/schemas/Amounts', description: it and the tickets add up to the amount}
+        order_fee: {$ref: '#/components/schemas/Amounts', description: 'it, the tickets and the donation add up to the amount'}
+        donated_minor: {type: integer, description: as sold}
         total_minor: {type: integer, description: 'total_minor is what the order is worth now: its amount, less what was refunded, exchanged or charged back.'}
         kept_minor: {type: integer, description: kept_minor is the part of the total that the organizer has kept of refunded or exchanged tickets.}
+        donation_minor: {type: integer, description: donation_minor is the part of the total that the buyer has donated.}
         paid_minor: {type: integer, description: 'paid_minor is what the buyer has paid for this order, including a card payment that is not captured yet.'}
         credit_minor: {type: integer, description: came from the tickets that this order replaces}
         due_minor: {type: integer, description: the buyer has yet to pay it}
@@ -4532,6 +4539,7 @@ components:
         tax_included_minor: {type: integer}
         total_minor: {type: integer, description: 'total_minor is what the order is worth now: its amount, less what was refunded, exchanged or charged back.'}
         kept_minor: {type: integer, description: kept_minor is the part of the total that the organizer has kept of refunded or exchanged tickets.}
+        donation_minor: {type: integer, description: donation_minor is the part of the total that the buyer has donated.}
         paid_minor: {type: integer, description: 'paid_minor is what the buyer has paid for this order, including a card payment that is not captured yet.'}
         credit_minor: {type: integer, description: came from the tickets that this order replaces}
         due_minor: {type: integer, description: the buyer has yet to pay it}
@@ -4698,7 +4706,8 @@ components:
         currency: {type: string}
         lines: {items: {$ref: '#/components/schemas/ReceiptLine'}, type: array}
         taxes: {items: {$ref: '#/components/schemas/TaxTotal'}, type: array, description: the sums of the lines}
-        payment_methods: {items: {$ref: '#/components/schemas/ReceiptShare'}, type: array, description: payment_methods divides the same sums by how the money moved when the document was issued.}
+        donation_minor: {type: integer, description: 'in no line, and confirmed on a page of its own'}
+        payment_methods: {items: {$ref: '#/components/schemas/ReceiptShare'}, type: array, description: 'payment_methods divides the same sums, and the donation, by how the money moved when the document was issued.'}
       type: object
       required: [number, kind, reason, issued_at, seller_name, seller_address, seller_tax_id, title, currency, lines, taxes, payment_methods]
       description: Receipt is a receipt or a credit note.
@@ -4716,6 +4725,7 @@ components:
     ReceiptShare:
       properties:
         by: {type: string, description: 'payment (online), cash, card, transfer, invoice, exchange or refund_due'}
+        donation: {type: boolean, description: it has no tax rate}
         tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
         net_minor: {type: integer}
         tax_minor: {type: integer}
@@ -4748,7 +4758,7 @@ components:
       description: RefundFileRequest says which account pays.
     RefundPart:
       properties:
-        kind: {type: string, description: 'ticket, order_fee, kept_fees, kept_price, refunded_fees, credit, chargeback or rounding'}
+        kind: {type: string, description: 'ticket, order_fee, kept_fees, kept_price, refunded_fees, credit, chargeback, rounding or donation'}
         seat: {type: string, description: of a ticket}
         amount_minor: {type: integer, description: negative for what the buyer does not get}
       type: object
@@ -4799,6 +4809,7 @@ components:
         tickets: {items: {type: string}, type: array, description: 'each by its number in the order, or by the name or id of any ticket of the purchase'}
         seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or one ticket of a ticket type or add-on'}
         only_fees: {type: boolean, description: 'only the booking fees, of the whole purchase; all tickets stay valid'}
+        only_donation: {type: boolean, description: 'only the donation, which other refunds leave alone'}
         amount_minor: {type: integer, description: 'What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.'}
         keep_seats: {type: boolean, description: block the seats instead of putting them on sale again}
         even_if_used: {type: boolean, description: also refund tickets that have entered; the seats of guests who are inside are blocked}
@@ -4811,7 +4822,7 @@ components:
         purchase: {type: boolean, description: 'With all: the tickets of every order of the purchase. With an amount: what this order cannot cover comes from the others.'}
       additionalProperties: false
       type: object
-      description: RefundRequest has one of all, tickets, seats and only_fees, or only an amount.
+      description: RefundRequest has one of all, tickets, seats, only_fees and only_donation, or only an amount.
     Rehearsal:
       properties:
         id: {type: string}
@@ -5191,6 +5202,7 @@ components:
         add_ons: {additionalProperties: {type: integer}, type: object, description: 'the count of each add-on, by its name'}
         price_types: {items: {type: string}, type: array, description: 'price_types has the price types of the tickets, in the order of seats, best, wheelchair and general. Further tickets get the event''s first type.'}
         price_minor: {type: integer, description: 'what the customer chooses to pay for each ticket that has a price range, such as 15.00'}
+        donation_minor: {type: integer, description: 'what the customer donates on top, such as 5.00'}
         access_code: {type: string, description: 'the customer''s access code, for its price type and allocation; it counts as one use'}
         hold: {type: string, description: 'an open hold to sell, instead of a selection'}
         by: {type: string, description: 'cash, card, invoice or complimentary'}

@@ -126,6 +126,9 @@ func drawOrder(w io.Writer, o organizer.Order) {
 	if o.OrderFee != nil {
 		money("order fee", o.OrderFee.TotalMinor)
 	}
+	if o.DonatedMinor > 0 {
+		money("donation", o.DonatedMinor)
+	}
 	if len(o.Ledger) < 2 {
 		return
 	}

@@ -93,5 +93,8 @@ func drawReceipts(w io.Writer, o organizer.Receipts) {
 			console.Row(w, r.Number, r.Reason, r.IssuedAt, locale.English.Percent(t.TaxBps),
 				money(t.NetMinor), money(t.TaxMinor), money(t.GrossMinor))
 		}
+		if r.DonationMinor != 0 {
+			console.Row(w, r.Number, r.Reason, r.IssuedAt, "donation", money(r.DonationMinor), money(0), money(r.DonationMinor))
+		}
 	}
 }

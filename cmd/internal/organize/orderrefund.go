@@ -20,7 +20,7 @@ func orderRefund(a *cli.App) *command {
 		if c.Flags().Changed("manual") && in.ManualReference == "" { // the provider would refund the money again
 			return c.usage("--manual needs a reference")
 		}
-		if len(in.Seats)+len(in.Tickets) == 0 && in.AmountMinor == nil && !in.OnlyFees {
+		if len(in.Seats)+len(in.Tickets) == 0 && in.AmountMinor == nil && !in.OnlyFees && !in.OnlyDonation {
 			in.All = true
 		}
 		if *preview {

@@ -14,11 +14,12 @@ const quarterMs = 15 * 60 * 1000
 
 // Sum is what one event has booked in one quarter of an hour, with one payment method and at one tax rate.
 type Sum struct {
-	AtMs    int64 // the beginning of the quarter, in Unix milliseconds
-	Event   holdfast.EventID
-	By      holdfast.Tender
-	TaxBps  uint16
-	ByStaff bool // the cash report of that day may have something of the event
+	AtMs       int64 // the beginning of the quarter, in Unix milliseconds
+	Event      holdfast.EventID
+	By         holdfast.Tender
+	TaxBps     uint16
+	IsDonation bool // it has no tax rate
+	ByStaff    bool // the cash report of that day may have something of the event
 	// HasDocuments is true for a sum of receipts and credit notes. TimeZone and Test are then what those show.
 	HasDocuments bool
 	TimeZone     string
@@ -54,6 +55,7 @@ const (
 	flagDocuments = 1
 	flagTest      = 2
 	flagByStaff   = 4
+	flagDonation  = 32
 )
 
 func quarterOf(ms int64) uint32 { return uint32(min(max(ms/quarterMs, 0), math.MaxUint32)) }
@@ -75,6 +77,9 @@ func (x *Index) AddSum(organization string, s *Sum) {
 	}
 	if s.ByStaff {
 		key[atFlags] |= flagByStaff
+	}
+	if s.IsDonation {
+		key[atFlags] |= flagDonation
 	}
 	value := x.sums.Put(key[:])
 	add32(value[atOrders:], s.Orders)
@@ -109,6 +114,7 @@ func (x *Index) sumOf(record []byte) Sum {
 		By:           holdfast.Tender(record[atBy]),
 		TaxBps:       bigEndian.Uint16(record[atTaxBps:]),
 		ByStaff:      record[atFlags]&flagByStaff != 0,
+		IsDonation:   record[atFlags]&flagDonation != 0,
 		HasDocuments: record[atFlags]&flagDocuments != 0,
 		TimeZone:     x.zones.list[bigEndian.Uint32(record[atZone:])-1],
 		Test:         record[atFlags]&flagTest != 0,

@@ -29,7 +29,8 @@ func ProfileTexts(p *organization.Profile) []Text {
 func EventTexts(s *eventspec.Spec) []Text {
 	d := &s.Details
 	all := []Text{{"Title", &s.Title}, {"Description", &d.Description}, {"Venue", &d.Venue.Name},
-		{"City", &d.Venue.City}, {"Address", &d.Venue.Address}, {"Contact", &d.Contact.Name}, {"Fee", &s.PaymentRules.FeeName}}
+		{"City", &d.Venue.City}, {"Address", &d.Venue.Address}, {"Contact", &d.Contact.Name}, {"Fee", &s.PaymentRules.FeeName},
+		{"Purpose of donations", &s.PaymentRules.Donations.Purpose}}
 	addAll(&all, "Performer", &d.Performers, func(name *string) *string { return name })
 	addAll(&all, "Price category", &s.Tiers, func(t *eventspec.Tier) *string { return &t.Name })
 	for i := range s.Tiers {

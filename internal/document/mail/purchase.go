@@ -229,7 +229,7 @@ func (v *messageView) addBill(data *messageData) {
 			return
 		}
 	} else {
-		bill = ordersummary.NewBill(data.Spec, data.Layout, data.Order.Tickets, data.OrderFee, data.Amount)
+		bill = ordersummary.NewBill(data.Spec, data.Layout, data.Order.Tickets, data.OrderFee, data.DonatedMinor, data.Amount)
 	}
 	v.Total = tr.Money(bill.Total)
 	for _, item := range bill.LineItems {

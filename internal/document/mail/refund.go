@@ -94,7 +94,7 @@ func (v *messageView) explainRefund(data *messageData, about []orderTicket, refu
 // itemizeRefund lists what the money of some refunds is for.
 func (v *messageView) itemizeRefund(data *messageData, tickets []orderTicket, refunds []bookedRefund) {
 	tr := v.Locale
-	var total, fees int64
+	var total, fees, donation int64
 	for _, r := range refunds {
 		if isVoid(r.Refund) || r.State == holdfast.RefundIsOffset {
 			continue
@@ -102,6 +102,9 @@ func (v *messageView) itemizeRefund(data *messageData, tickets []orderTicket, re
 		total += r.AmountMinor
 		if r.entry.RefundsOnlyFees() {
 			fees += r.AmountMinor
+		}
+		if r.entry.Kind == holdfast.LedgerRefund && r.entry.DonationMinor() < 0 {
+			donation += r.AmountMinor
 		}
 	}
 	var rows []lineItemView
@@ -115,6 +118,10 @@ func (v *messageView) itemizeRefund(data *messageData, tickets []orderTicket, re
 	if fees > 0 {
 		rows = append(rows, lineItemView{tr.Text("Refunded fees"), tr.Money(data.Money(fees))})
 		rest -= fees
+	}
+	if donation > 0 {
+		rows = append(rows, lineItemView{tr.Text("Donation"), tr.Money(data.Money(donation))})
+		rest -= donation
 	}
 	switch {
 	case rest < 0 || total == 0: // a part was kept, or is not paid by these refunds, so the rows would not add up

@@ -28,7 +28,7 @@ func ledger(o *holdfast.Order) []organizer.LedgerEntry {
 	all := []organizer.LedgerEntry{}
 	for _, e := range o.Entries {
 		entry := organizer.LedgerEntry{Kind: e.Kind.String(), At: formatTime(e.At), AmountMinor: e.AmountMinor,
-			Receipt: e.Receipt, Taxes: Taxes(e.Taxes()), Amounts: amounts(e.Amounts())}
+			Receipt: e.Receipt, Taxes: Taxes(e.Taxes()), DonationMinor: e.DonationMinor(), Amounts: amounts(e.Amounts())}
 		for _, part := range e.Parts {
 			if part.Kind == holdfast.PartTicket {
 				entry.Tickets = append(entry.Tickets, ordersummary.TicketName(o.Code, part.Ticket))

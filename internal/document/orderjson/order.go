@@ -47,6 +47,7 @@ func Basics(o *holdfast.Order, spec *eventspec.Spec, layout *eventspec.Layout) o
 		TicketsValid: slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid),
 		Seats:        []organizer.TicketSeat{},
 		Amount:       o.Amount,
+		DonatedMinor: o.DonatedMinor,
 		Status:       o.Status.String(),
 		Balance:      o.Balance,
 		Links:        links(o),

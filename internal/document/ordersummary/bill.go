@@ -34,16 +34,16 @@ type LineItem struct {
 // NewBill returns the bill of one sale, such as that of a hold at the checkout. tickets are in the order of their numbers. If
 // the total is less than their sum, as for an exchange, a last line item has the credit.
 func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.Ticket, orderFee holdfast.Amounts,
-	total holdfast.Money) Bill {
+	donationMinor int64, total holdfast.Money) Bill {
 	all := orderFee
 	sold := slices.Clone(tickets)
 	for i := range sold {
 		sold[i].Ended = false
 		all = all.Plus(sold[i].Amounts)
 	}
-	b := holdfast.Breakdown{OrderFeeMinor: orderFee.Total(), Total: total}
+	b := holdfast.Breakdown{OrderFeeMinor: orderFee.Total(), DonationMinor: donationMinor, Total: total}
 	spec.Itemize(&b, 0, sold, orderFee)
-	credit := total.AmountMinor - all.Total()
+	credit := total.AmountMinor - all.Total() - donationMinor
 	if credit == 0 { // the shard does not say what a credit contains
 		b.FeesMinor = all.FeesMinor
 		b.TaxMinor = all.Tax()
@@ -67,6 +67,7 @@ func billOf(b *holdfast.Breakdown, tickets []LineItem, spec *eventspec.Spec) Bil
 	bill.add(locale.Message("Discount"), b.DiscountMinor)
 	bill.add(locale.Message("Order fee"), b.OrderFeeMinor)
 	bill.add(locale.Message("Rounding"), b.RoundingMinor)
+	bill.add(locale.Message("Donation"), b.DonationMinor)
 	bill.add(locale.Message("Non-refunded amount"), b.KeptMinor)
 	bill.add(locale.Message("Refunded fees"), b.RefundedFeesMinor)
 	bill.add(locale.Message("Partial refund"), b.RefundedMinor)

@@ -40,6 +40,7 @@ func (reader *OrderReader) PaymentLink(ctx context.Context, ref holdfast.EventRe
 		link.Change = hold.Change
 		link.Origin = *purchase.Summary(link.Changes)
 	}
-	s, err = reader.unsold(ctx, ref, id, &holdfast.Quote{Tickets: hold.Tickets, OrderFee: hold.OrderFee, Total: link.Amount})
+	s, err = reader.unsold(ctx, ref, id, &holdfast.Quote{Tickets: hold.Tickets, OrderFee: hold.OrderFee,
+		DonationMinor: hold.DonationMinor, Total: link.Amount})
 	return s, link, err
 }

@@ -113,11 +113,12 @@ func (reader *OrderReader) unsold(ctx context.Context, ref holdfast.EventRef, id
 		quote.Tickets[i].Days = event.Spec.Tiers[t.Tier].DaysOf(len(event.Spec.Days))
 	}
 	order := holdfast.Order{
-		ID:       id.Order(),
-		Event:    ref,
-		Tickets:  quote.Tickets,
-		OrderFee: quote.OrderFee,
-		Amount:   quote.Total,
+		ID:           id.Order(),
+		Event:        ref,
+		Tickets:      quote.Tickets,
+		OrderFee:     quote.OrderFee,
+		DonatedMinor: quote.DonationMinor,
+		Amount:       quote.Total,
 	}
 	return New(order, event.Spec, event.Layout), nil
 }

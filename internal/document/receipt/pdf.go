@@ -38,7 +38,12 @@ func PDF(all []holdfast.Receipt, number string, buyer person.Person, l *locale.L
 	}
 	for i := range all {
 		s.r = &all[i]
-		s.draw()
+		if !isOnlyDonation(s.r) {
+			s.draw()
+		}
+		if s.r.DonationMinor != 0 {
+			s.drawDonation(cmp.Or(buyer.Billing.Name, buyer.Name))
+		}
 	}
 	title := all[0].Title + " · " + all[0].Code.String()
 	file := File{Name: "receipts-" + all[0].Code.String() + ".pdf"}

@@ -136,7 +136,7 @@ func paymentTexts(r *holdfast.Receipt, isInvoice bool, l *locale.Locale) (senten
 	case !r.Due.IsZero():
 		add(l.Text("We have received {amount} by {day}. Nothing more is due.", "amount", l.Money(money(r.PaidMinor)),
 			"day", l.Day(timezone.In(r.PaidAt.UnixMilli(), r.TimeZone))))
-		if r.PaidMinor >= r.Taxes().Sum().GrossMinor {
+		if r.PaidMinor >= r.Taxes().Sum().GrossMinor+r.DonationMinor {
 			add(l.Text("This invoice is paid."))
 		}
 	case isInvoice:

@@ -65,6 +65,9 @@ func (req *request) LedgerRow(by string, t view.LedgerTotal, withRate bool) ledg
 	row := ledgerRow{By: req.PaidBy(by)}
 	if withRate {
 		row.Rate = locale.English.Percent(t.TaxBps)
+		if t.Donation {
+			row.Rate = "Donations"
+		}
 	}
 	for _, minor := range []int64{t.NetMinor, t.TaxMinor, t.GrossMinor, t.SalesMinor, t.CreditsMinor, t.ReclassifiedMinor,
 		t.VouchersMinor, t.BalanceMinor} {

@@ -21,6 +21,7 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 		Purchase:        true,
 		Tickets:         req.PostForm["ticket"],
 		OnlyFees:        req.PostFormValue("only_fees") != "",
+		OnlyDonation:    req.PostFormValue("only_donation") != "",
 		KeepSeats:       req.PostFormValue("resell") == "",
 		ManualReference: strings.TrimSpace(req.PostFormValue("reference")),
 		By:              req.PostFormValue("by"),
@@ -37,7 +38,7 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 	case err != nil:
 	case refund.OnlyFees && hasChoice:
 		err = apierror.Invalid("ticket", "to refund only the booking fees, choose no ticket and no amount; nothing was changed")
-	case !refund.OnlyFees && !hasChoice:
+	case !refund.OnlyFees && !refund.OnlyDonation && !hasChoice:
 		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was changed")
 	}
 	return refund, err
@@ -66,7 +67,7 @@ func (d *Dashboard) previewRefund(req *request) error {
 	if err != nil {
 		return err
 	}
-	page := refundPage{purchaseView: purchase, Form: req.fields("ticket", "amount", "resell", "fees", "only_fees", "reference", "by")}
+	page := refundPage{purchaseView: purchase, Form: req.fields("ticket", "amount", "resell", "fees", "only_fees", "only_donation", "reference", "by")}
 	if err := page.loadPreview(req); err != nil {
 		return req.redirectWithError("/orders/"+purchase.ID.String(), err)
 	}

@@ -391,7 +391,10 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 			change.AddOns[x.Name] = count
 		}
 	}
-	change.PriceMinor, err = req.typedAmount("price")
+	if change.PriceMinor, err = req.typedAmount("price"); err != nil {
+		return change, err
+	}
+	change.DonationMinor, err = req.typedDonation(h)
 	return change, err
 }
 

@@ -39,3 +39,23 @@ func (req *request) typedAmount(field string) (*int64, error) {
 	}
 	return &minor, nil
 }
+
+// typedDonation returns the donation in the form, or nil if the basket has that already. An empty field means none.
+func (req *request) typedDonation(h *holdfast.Hold) (*int64, error) {
+	minor, err := req.typedAmount("donation")
+	if minor == nil {
+		minor = new(int64)
+	}
+	if err != nil || !req.Form.Has("donation") || *minor == h.DonationMinor {
+		return nil, err
+	}
+	return minor, nil
+}
+
+// DonationText returns what the field for a basket's donation shows.
+func (req *request) DonationText(h holdfast.Hold) string {
+	if h.DonationMinor == 0 {
+		return ""
+	}
+	return holdfast.Money{AmountMinor: h.DonationMinor, Currency: req.Event.Spec.Currency}.Decimal()
+}

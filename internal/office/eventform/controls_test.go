@@ -174,6 +174,9 @@ var controls = map[string]map[string]control{
 		"Allowed websites": of("embed", typed("any", []any{"any"}), mistake("a.example; script-src"),
 			typed("WWW.a.example\r\nhttp://b.example:81/x?y", []any{"https://www.a.example", "http://b.example:81"})),
 
+		"Largest donation": of("checkout.donations.max", plain("250.50")),
+		"What it is for":   of("checkout.donations.purpose", plain("The roof").and("Largest donation", plain("250.50"))),
+
 		"Tickets per order": count("rules.seats_per_hold", 4),
 		"Tickets per person": of("rules.seats_per_buyer",
 			typed("12", 12), plain("none"), mistake("many")),
@@ -247,7 +250,7 @@ var controls = map[string]map[string]control{
 		"Who may buy": of("_audience", typed("People with an access code", "codes"),
 			typed("Invited email addresses", "invited").and("Invite these email addresses", invitation),
 			typed("People who have attended before", "attendees").and("Attended before", plain("2040-09-01"))),
-		"Attended before":                of("attended_before", plain("2040-09-01"),
+		"Attended before": of("attended_before", plain("2040-09-01"),
 			plain("2040-08-01").and("Who may buy", typed("People who have attended before", "attendees"))),
 		"Tickets per order":              count("seats_per_order", 3),
 		"Tickets per person":             count("seats_per_person", 8),

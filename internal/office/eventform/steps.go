@@ -242,6 +242,10 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 				hint: "Needs an IBAN under Seller details. The legal name there must be that of the account's holder."},
 			{key: "checkout.bank_transfer_days", label: "Working days to transfer", kind: number},
 		}},
+		{title: "Donations", folded: true, intro: "Buyers can add one at the checkout. It has no fee or tax.", fields: []field{
+			{key: "checkout.donations.max", label: "Largest donation", kind: price, example: "No donations"},
+			{key: "checkout.donations.purpose", label: "What it is for", width: 8, example: "For our youth theatre"},
+		}},
 	}}
 
 // Allocations is the step for the seats that are kept off public sale.

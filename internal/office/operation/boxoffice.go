@@ -92,10 +92,13 @@ func (c *Call) holdToSell(in *organizer.SellRequest) (holdfast.Hold, error) {
 	case in.Hold == "":
 		h, err := c.Client.StaffHold(c, client.StaffHoldRequest{IdempotencyKey: c.key(in.IdempotencyKey),
 			Event: c.Event.EventRef, Selections: selections, Allocation: in.Allocation, PriceTypes: in.PriceTypes,
-			Code: parseAccessCode(in.AccessCode), Price: holdfast.ChoosePrice(in.PriceMinor)})
+			Code: parseAccessCode(in.AccessCode), Price: holdfast.ChoosePrice(in.PriceMinor),
+			Donation: holdfast.ChoosePrice(in.DonationMinor)})
 		return h, explainCode(err)
 	case in.AccessCode != "":
 		return holdfast.Hold{}, notSold("access_code", "give it when you make or change the hold")
+	case in.DonationMinor != nil:
+		return holdfast.Hold{}, notSold("donation_minor", "give it when you make or change the hold")
 	case in.PriceMinor != nil:
 		return holdfast.Hold{}, notSold("price_minor", "give it when you make or change the hold")
 	case len(selections)+len(in.PriceTypes) > 0:

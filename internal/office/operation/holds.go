@@ -135,7 +135,8 @@ func releaseHold(c *Call, in *organizer.ReleaseRequest) (organizer.ReleasedHold,
 }
 
 func holdAtBoxOffice(c *Call, in *organizer.BoxOfficeHoldRequest) (out organizer.Hold, err error) {
-	request := client.StaffHoldRequest{IdempotencyKey: c.key(in.IdempotencyKey), Event: c.Event.EventRef, Price: holdfast.ChoosePrice(in.PriceMinor),
+	request := client.StaffHoldRequest{IdempotencyKey: c.key(in.IdempotencyKey), Event: c.Event.EventRef,
+		Price: holdfast.ChoosePrice(in.PriceMinor), Donation: holdfast.ChoosePrice(in.DonationMinor),
 		Allocation: in.Allocation, PriceTypes: in.PriceTypes, Code: parseAccessCode(in.AccessCode)}
 	if in.Hold != "" {
 		request.Hold, err = holdfast.ParseHoldID(in.Hold)

@@ -128,13 +128,15 @@ func getReceipts(c *Call, in *organizer.OrderRef) (organizer.Receipts, error) {
 			Title:         r.Title,
 			Currency:      string(r.Currency),
 			Taxes:         orderjson.Taxes(r.Taxes()),
+			DonationMinor: r.DonationMinor,
 		}
 		if !r.Due.IsZero() {
 			one.DueOn = receipt.DueAt(&r).Format(time.DateOnly)
 		}
 		one.PaymentMethods = make([]organizer.ReceiptShare, len(r.Shares))
 		for i, share := range r.Shares {
-			one.PaymentMethods[i] = organizer.ReceiptShare{By: share.Tender.String(), TaxTotal: orderjson.Taxed(share.Taxed)}
+			one.PaymentMethods[i] = organizer.ReceiptShare{By: share.Tender.String(), Donation: share.IsDonation,
+				TaxTotal: orderjson.Taxed(share.Taxed)}
 		}
 		for _, line := range r.Lines {
 			one.Lines = append(one.Lines, organizer.ReceiptLine{Text: receipt.LineText(r.Kind, line, locale.English),

@@ -78,7 +78,8 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 		return nil, apierror.Invalid("expected_paid_out", "it must be cash, card or transfer")
 	}
 	cmd.OnlyFees = in.OnlyFees
-	cmd.NoTickets = !in.All && !named && !in.OnlyFees
+	cmd.OnlyDonation = in.OnlyDonation
+	cmd.NoTickets = !in.All && !named && !in.OnlyFees && !in.OnlyDonation
 	cmd.WholePurchase = in.Purchase
 	if in.All && !in.Purchase {
 		if cmd.WholePurchase, err = c.namesPurchase(o.ID); err != nil {
@@ -97,6 +98,8 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 		err = apierror.Invalid("reason", "it must be buyer or organizer, not %q", in.Reason)
 	case in.OnlyFees && (in.All || named):
 		err = apierror.Invalid("only_fees", "give no tickets with it; nothing was refunded")
+	case in.OnlyDonation && (in.All || named):
+		err = apierror.Invalid("only_donation", "give no tickets with it; nothing was refunded")
 	case in.All && named, len(in.Seats) > 0 && len(in.Tickets) > 0:
 		err = apierror.Invalid("tickets", "give only one of all, tickets and seats; nothing was refunded")
 	case len(in.Tickets) > 0:

@@ -23,7 +23,7 @@ func LedgerTable(ledger organizer.Ledger) sheet.Table {
 		}
 		for _, t := range month.Totals {
 			row := []any{first.Year(), int(first.Month()), state, modeName(t.Test), string(t.Currency), t.By,
-				float64(t.TaxBps) / 100}
+				rateCell(t.TaxBps, t.Donation)}
 			rows = append(rows, appendAmounts(row, t.Currency, t.SalesMinor, t.CreditsMinor, t.NetMinor, t.TaxMinor,
 				t.GrossMinor, t.ReclassifiedMinor, t.BalanceMinor, t.VouchersMinor))
 		}
@@ -34,6 +34,14 @@ func LedgerTable(ledger organizer.Ledger) sheet.Table {
 		Columns: []string{"year", "month", "state", "mode", "currency",
 			"sold_by", "tax_percent", "sales", "credits", "net", "tax", "gross", "reclassified", "balance", "vouchers"},
 	}
+}
+
+// rateCell returns a tax rate in percent. A donation is outside the scope of the tax, which is not the same as a rate of 0.
+func rateCell(bps uint16, isDonation bool) any {
+	if isDonation {
+		return "donation"
+	}
+	return float64(bps) / 100
 }
 
 // ReceiptTable has one row for each receipt or credit note and each of its payment methods and tax rates. A document
@@ -60,7 +68,7 @@ func ReceiptTable(all iter.Seq2[holdfast.Receipt, error]) sheet.Table {
 				}
 				row := []any{r.Number, receipt.Kind(&r), r.Kind.String(), r.Corrects, receipt.IssuedAt(&r),
 					r.Title, starts, r.Order.String(), r.Code.String(), r.SellerName, r.SellerTaxID, modeName(r.Test),
-					string(r.Currency), method, float64(t.TaxBps) / 100}
+					string(r.Currency), method, rateCell(t.TaxBps, t.IsDonation)}
 				amounts := []int64{t.NetMinor(), t.TaxMinor, t.GrossMinor, 0}
 				if r.ForVouchers {
 					amounts = []int64{0, 0, 0, t.GrossMinor}

@@ -186,6 +186,9 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			if kind == holdfast.PartOrderFee {
 				sold = o.OrderFee
 			}
+			if kind == holdfast.PartDonation {
+				sold.PriceMinor = o.DonatedMinor
+			}
 			if left := o.booked(kind, 0); cmp.Or(sold, left) != (holdfast.Amounts{}) {
 				cells := o.row(e, sold, left, "", kind.String(), "", "", "", "", "", "")
 				cells = appendDays(append(cells, "", "", ""), holdfast.Ticket{}, len(dayColumns))
@@ -222,7 +225,7 @@ func appendDays(cells []any, t holdfast.Ticket, days int) []any {
 }
 
 var partsWithoutTicket = []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartKeptPrice,
-	holdfast.PartRefundedFees, holdfast.PartCredit, holdfast.PartChargeback, holdfast.PartRounding}
+	holdfast.PartRefundedFees, holdfast.PartCredit, holdfast.PartChargeback, holdfast.PartRounding, holdfast.PartDonation}
 
 var holderColumns = []string{"holder", "holder_name", "holder_email"}
 
@@ -290,7 +293,8 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 				manual += r.AmountMinor
 			}
 		}
-		row := o.row(e, o.Amounts, left, o.Status.String(), len(e.Layout.Tickets(seats)), e.Layout.Labels(seats),
+		sold := o.Amounts.Plus(holdfast.Amounts{PriceMinor: o.DonatedMinor})
+		row := o.row(e, sold, left, o.Status.String(), len(e.Layout.Tickets(seats)), e.Layout.Labels(seats),
 			strings.Join(tiers, "; "))
 		b := o.Balance
 		row = appendMoney(row, e, b.PaidMinor, b.CreditMinor, b.DueMinor, b.ExchangedMinor, b.RefundedMinor,

@@ -34,6 +34,8 @@ type StaffHold struct {
 	Code holdfast.AccessCode `cbor:"7,keyasint,omitzero"`
 	// Price is for each ticket whose buyer chooses it, and needs at least one: see eventspec.PriceRange.
 	Price holdfast.ChosenPrice `cbor:"8,keyasint,omitzero"`
+	// Donation, if set, replaces the hold's donation; 0 removes it.
+	Donation holdfast.ChosenPrice `cbor:"12,keyasint,omitzero"`
 }
 
 var _ = declare[StaffHold](85, "staff_hold", owners|role.BoxOffice|role.Support, keyed)
@@ -44,8 +46,8 @@ func (c *StaffHold) Validate() error {
 	if !c.Hold.IsZero() && c.Change.IsSet() {
 		return malformed("hold", "a change of an order needs a new hold")
 	}
-	if c.Price.IsSet && c.Change.IsSet() {
-		return malformed("price", "an exchange keeps the prices that were chosen")
+	if (c.Price.IsSet || c.Donation.IsSet) && c.Change.IsSet() {
+		return malformed("price", "an exchange keeps the prices and the donation that were chosen")
 	}
 	return cmp.Or(c.Change.validSelections(c.Selections, holdfast.UnitsPerOrderMax),
 		inRange("price_types", len(c.Types), 0, holdfast.UnitsPerOrderMax), c.Change.validate())

@@ -99,6 +99,7 @@ func result(t *rapid.T) command.Result {
 	}
 	for i, seat := range seats(t, 0, command.ResultSeatsMax) {
 		r.OrderFee = holdfast.Amounts{FeesMinor: money(t).AmountMinor, TaxMinor: 1, TaxIncludedMinor: 2}
+		r.DonationMinor = r.OrderFee.FeesMinor / 2
 		if maybe("has price types") {
 			r.TypePrices = append(r.TypePrices, nil, []int64{money(t).AmountMinor, int64(i)})
 		}

@@ -44,6 +44,8 @@ type Refund struct {
 	// LinkedTickets are refunded together with Seats: at most holdfast.UnitsPerOrderMax open tickets of the purchase's other
 	// orders. For any other ticket the outcome is holdfast.SeatNotInOrder.
 	LinkedTickets []holdfast.TicketID `cbor:"14,keyasint,omitempty"`
+	// OnlyDonation refunds the donation of the order's purchase, which no other refund touches.
+	OnlyDonation bool `cbor:"18,keyasint,omitzero"`
 	// AsCredit: the buyer has asked for credit instead of money. The sender must have checked that there is a voucher shop.
 	AsCredit bool `cbor:"20,keyasint,omitzero"`
 }
@@ -61,6 +63,8 @@ func (c *Refund) Validate() error {
 		return malformed("as_credit", "give neither a method nor a reference with it; nothing was refunded")
 	case c.OnlyFees && (c.NoTickets || c.ReturnSeats || c.NamesTickets() || c.Amount != holdfast.Money{}):
 		return malformed("only_fees", "give neither tickets nor an amount with it; nothing was refunded")
+	case c.OnlyDonation && (c.OnlyFees || c.NoTickets || c.ReturnSeats || c.NamesTickets() || c.Amount != holdfast.Money{}):
+		return malformed("only_donation", "give neither tickets, fees nor an amount with it; nothing was refunded")
 	case c.NoTickets && c.Amount == holdfast.Money{}:
 		return malformed("tickets", "give all, some tickets or an amount; nothing was refunded")
 	case c.Amount != holdfast.Money{} && c.Amount.AmountMinor <= 0:

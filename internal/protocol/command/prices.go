@@ -7,13 +7,15 @@ import (
 )
 
 // SetPriceTypes sets the price type, such as adult or child, of the listed seats in an open hold, and updates the
-// hold's total. Seats that are not listed keep their type.
+// hold's total. Seats that are not listed keep their type. It also sets the other amounts that a buyer chooses.
 type SetPriceTypes struct {
 	Header      `cbor:"-"`
 	Buyer       holdfast.BuyerID `cbor:"1,keyasint,omitzero"`
 	Hold        holdfast.HoldID  `cbor:"2,keyasint,omitzero"`
-	Seats       []SeatPriceType  `cbor:"3,keyasint,omitempty"` // 1 to UnitsPerOrderMax seats
+	Seats       []SeatPriceType  `cbor:"3,keyasint,omitempty"` // 1 to UnitsPerOrderMax seats, or none with Donation
 	SpecVersion uint32           `cbor:"4,keyasint,omitzero"`  // optional: see SpecVersionOf
+	// Donation, if set, replaces the hold's donation; 0 removes it.
+	Donation holdfast.ChosenPrice `cbor:"5,keyasint,omitzero"`
 }
 
 var _ = declare[SetPriceTypes](96, "set_price_types", sellers, keyed|shopping)
@@ -21,6 +23,9 @@ var _ = declare[SetPriceTypes](96, "set_price_types", sellers, keyed|shopping)
 func (c *SetPriceTypes) takeSpecVersion() uint32 { return take(&c.SpecVersion) }
 
 func (c *SetPriceTypes) Validate() error {
+	if c.Donation.IsSet && len(c.Seats) == 0 {
+		return nil
+	}
 	err := inRange("seats", len(c.Seats), 1, holdfast.UnitsPerOrderMax)
 	for _, s := range c.Seats {
 		err = cmp.Or(err, validSeat(s.Seat))

@@ -50,8 +50,9 @@ type Result struct {
 	Field, Reason string
 	// Tickets and OrderFee are the bill of the hold that a Hold or Swap command made or changed, as in holdfast.Hold.
 	// They are left out if the event has no payment rules, price types or price steps.
-	Tickets  []holdfast.Ticket
-	OrderFee holdfast.Amounts
+	Tickets       []holdfast.Ticket
+	OrderFee      holdfast.Amounts
+	DonationMinor int64
 	// TypePrices is that of the same hold, if the event has price steps. Otherwise the prices are those of the tiers.
 	TypePrices [][]int64
 	// Scan is the record that a Scan or UndoScan command made or found.
@@ -97,6 +98,7 @@ const (
 	hasBill
 	hasScan
 	hasTypePrices
+	hasDonation
 	hasAll = 1<<iota - 1
 )
 
@@ -117,6 +119,7 @@ func (r *Result) fields() (bits uint32) {
 		{hasSessionDeadline, r.SessionDeadline != 0}, {hasOrderState, r.OrderState != 0}, {hasEffect, r.Effect != 0},
 		{hasEntries, len(r.Entries) > 0}, {hasField, r.Field != ""}, {hasReason, r.Reason != ""},
 		{hasBill, len(r.Tickets) > 0}, {hasScan, r.Scan != nil}, {hasTypePrices, len(r.TypePrices) > 0},
+		{hasDonation, r.DonationMinor != 0},
 	} {
 		if f.set {
 			bits |= f.bit
@@ -220,6 +223,9 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 	}
 	if fields&hasTypePrices != 0 {
 		b = appendTypePrices(b, r.TypePrices)
+	}
+	if fields&hasDonation != 0 {
+		b = binary.LittleEndian.AppendUint64(b, uint64(r.DonationMinor))
 	}
 	return b
 }
@@ -384,6 +390,9 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 	}
 	if fields&hasTypePrices != 0 {
 		result.TypePrices = r.typePrices()
+	}
+	if fields&hasDonation != 0 {
+		result.DonationMinor = int64(r.u64())
 	}
 }
 

@@ -79,6 +79,7 @@ func (result *EventResult) AsHold(buyer holdfast.BuyerID, state holdfast.HoldSta
 		Seats:          result.Seats,
 		Tickets:        result.Tickets,
 		OrderFee:       result.OrderFee,
+		DonationMinor:  result.DonationMinor,
 		TypePrices:     result.TypePrices,
 		Amount:         result.Amount,
 		Deadline:       result.Deadline,

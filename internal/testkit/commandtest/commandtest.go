@@ -46,7 +46,7 @@ func generate(kind command.Kind, seed uint64, objects []any) command.Command {
 		if sale, ok := c.(*command.Sell); ok && sale.SaleKind != holdfast.SoldWithoutCharge {
 			sale.RefundMinor = 0
 		}
-		if refund, ok := c.(*command.Refund); ok && refund.OnlyFees { // a random amount always has a currency
+		if refund, ok := c.(*command.Refund); ok && (refund.OnlyFees || refund.OnlyDonation) { // a random amount always has a currency
 			refund.Amount = holdfast.Money{}
 		}
 		if put, ok := c.(*command.PutShow); ok { // it needs an event for its one date

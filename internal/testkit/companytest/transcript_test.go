@@ -473,6 +473,7 @@ var notInTranscript = map[string]string{
 
 	"request openAPI":           "it is openapi.yaml",
 	"request stream":            "it never ends",
+	"request postDonation":      "the company takes no donations; see checkout_donation_test.go of frontend",
 	"request beginDeviceLogin":  "it needs a provider of OpenID Connect",
 	"request finishDeviceLogin": "it needs a provider of OpenID Connect",
 

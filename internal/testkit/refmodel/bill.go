@@ -15,6 +15,7 @@ type modelBill struct {
 	price, discount                  int64
 	feePerSeat, percentFee, orderFee int64
 	fees, tax                        int64
+	donation                         int64 // on top of totals
 	addOns, addOnsDiscount           int64 // parts of price and discount
 	ticketBps, addOnBps, feeBps      uint16
 	taxIncluded                      bool
@@ -76,7 +77,11 @@ func (h *modelHold) discountedBill(d holdfast.Discount) modelBill {
 		rules.FeePerOrderMinor = 0
 		rules.FeeBps = 0
 	}
-	return h.billBy(rules, h.event.takenOff(h.seatsPrice(), d))
+	b := h.billBy(rules, h.event.takenOff(h.seatsPrice(), d))
+	if h.event.takesPayments() {
+		b.donation = h.donation
+	}
+	return b
 }
 
 // takenOff returns by how much a discount lowers a price. An unknown promotion code does not.
@@ -226,13 +231,13 @@ func (h *modelHold) due(code holdfast.PromoCode) int64 {
 	if h.order != nil {
 		return h.order.remaining
 	}
-	return h.bill(code).totals().Total()
+	return h.bill(code).total()
 }
 
 // amount returns what results show for a hold: the total of its order or of its attempt to pay, or else its seats.
 func (h *modelHold) amount() holdfast.Money {
 	if h.order != nil {
-		return h.event.money(h.order.bill.totals().Total())
+		return h.event.money(h.order.bill.total())
 	}
 	if p := h.attemptInProgress(); p != nil {
 		return h.event.money(p.total)

@@ -86,6 +86,9 @@ func (m *model) planStaffHold(e *modelEvent, c *command.StaffHold) (*modelHold, 
 	if c.Price.IsSet && !next.choosePriceOfStaff(c.Price.AmountMinor) {
 		return nil, holdfast.PriceOutOfRange
 	}
+	if !next.donate(c.Donation) {
+		return nil, holdfast.DonationNotAllowed
+	}
 	return next, outcome
 }
 
@@ -249,6 +252,7 @@ func (m *model) cancelInvoice(e *modelEvent, c *command.CancelInvoice) holdfast.
 		m.grant(h, h.funds(), nil, modelPayout{})
 		m.cancelUnpaid(h)
 		h.order.kept = nil
+		h.order.donation = 0
 		m.book(h.order, holdfast.LedgerInvoiceCancelled, due)
 	}
 	return outcome

@@ -30,6 +30,7 @@ func (d *driver) staffHold(t *dice, h command.Header, e *modelEvent) command.Com
 		c.Types = append(c.Types, holdfast.PriceTypeIndex(indexOrBeyond(t, "type", e.priceTypeCount())))
 	}
 	c.Price = drawChosenPrice(t, e)
+	c.Donation = drawDonation(t.aside())
 	return c
 }
 

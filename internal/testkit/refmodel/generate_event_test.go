@@ -145,6 +145,7 @@ func drawPaymentRules(t *dice, account string) eventspec.PaymentRules {
 		PayAgainMs:          one[uint32](t, "pay again", 0, 3000, 20_000),
 		AutoCaptureWindowMs: one[uint32](t, "pay window", 0, 700, 3000),
 		AllowInvoices:       often(t, "invoices", 3, 4),
+		Donations:           eventspec.Donations{MaxMinor: one[int64](t.aside(), "largest donation", 0, 5000, 5000)},
 		Promos: []eventspec.Promo{
 			{Code: promoPercent, Bps: 1250, UsesMax: uses()},
 			{Code: promoAmount, AmountMinor: one[int64](t, "off", 500, 1489), UsesMax: uses()},

@@ -73,7 +73,17 @@ func (d *driver) setPriceTypes(t *dice, h command.Header, e *modelEvent) command
 		priceType := holdfast.PriceTypeIndex(indexOrBeyond(t, "type", e.priceTypeCount()))
 		c.Seats = append(c.Seats, command.SeatPriceType{Seat: seat, Type: priceType, Price: drawChosenPrice(t, e)})
 	}
+	if c.Donation = drawDonation(t.aside()); c.Donation.IsSet && often(t.aside(), "only a donation", 3, 4) {
+		c.Seats = nil
+	}
 	return c
+}
+
+func drawDonation(t *dice) holdfast.ChosenPrice {
+	if often(t, "no donation", 1, 2) {
+		return holdfast.ChosenPrice{}
+	}
+	return holdfast.ChoosePrice(new(one[int64](t, "donation", 0, 77, 450, 450, 5000, 5001, -1)))
 }
 
 // drawChosenPrice often returns no choice, and otherwise a price in or just outside the range of a tier.

@@ -150,7 +150,7 @@ func (d *driver) sale(t *dice, h command.Header, held *modelHold, kind holdfast.
 			c.DiscountMinor = discount.AmountMinor
 			c.Promo = discount.Promo
 		}
-		c.Amount = e.money(held.discountedBill(c.Discount()).totals().Total())
+		c.Amount = e.money(held.discountedBill(c.Discount()).total())
 	}
 	if p := held.attemptInProgress(); p != nil {
 		c.Amount.AmountMinor = p.total
@@ -332,6 +332,11 @@ func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Comman
 		ManualReference: one(t, "manually", "", "", "cash"),
 		EvenIfUsed:      often(t, "even if used", 1, 2),
 		Method:          one(t, "method", 0, 0, 0, 0, 0, holdfast.InCash),
+	}
+	if isOrder(held) && held.order.orders[0].order.bill.donation > 0 && often(t.aside(), "only the donation", 1, 3) {
+		c.OnlyDonation = true
+		c.ReturnSeats = false
+		return c
 	}
 	if often(t, "only fees", 1, 5) {
 		c.OnlyFees = true

@@ -25,6 +25,7 @@ type modelHold struct {
 	deadline  holdfast.Clock                            // 0 if it has none
 	attempt   holdfast.Attempt
 	extended  bool
+	donation  int64               // until it is sold
 	code      holdfast.AccessCode // the access code that it uses
 	usesPromo holdfast.PromoCode  // the promotion that it uses
 	change    *modelChange        // nil unless it is for a pending change

@@ -130,6 +130,7 @@ func (o *modelOrder) revenue() map[ledgerKey]holdfast.LedgerPart {
 		return all
 	}
 	parts, open, _ := o.lines(o.openTickets(), true)
+	parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartDonation, Amounts: holdfast.Amounts{PriceMinor: o.donation}})
 	for bps, sum := range o.kept {
 		price, fees := o.bill.divide(sum)
 		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartKeptFees, Amounts: fees, TaxBps: bps},
@@ -173,6 +174,9 @@ func (m *model) book(o *modelOrder, kind holdfast.LedgerEntryKind, amount int64)
 			if kind == holdfast.PartKeptFees {
 				keys = append(keys, ledgerKey{kind: holdfast.PartKeptPrice, bps: bps})
 			}
+		}
+		if kind == holdfast.PartOrderFee {
+			keys = append(keys, ledgerKey{kind: holdfast.PartDonation})
 		}
 	}
 	now := o.revenue()

@@ -277,6 +277,7 @@ func (m *model) sweepOrders(e *modelEvent) {
 		if len(h.order.openTickets()) > 0 {
 			m.refundTickets(h, refundTerms{tickets: h.order.openTickets(), most: math.MaxInt64})
 		}
+		m.returnDonation(h.order.modelPurchase)
 	})
 	m.sweep(e, show, holdfast.NotificationBanned, m.cancelIfBanned)
 	clear(e.toSweep)

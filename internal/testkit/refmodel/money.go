@@ -31,7 +31,7 @@ type modelFund struct {
 	amount int64
 }
 
-func (o *modelOrder) worth() int64 { return o.remaining + o.kept.sum() }
+func (o *modelOrder) worth() int64 { return o.remaining + o.kept.sum() + o.donation }
 
 func (o *modelOrder) creditOf(payer *modelHold) *modelCredit {
 	return first(o.credits, func(c *modelCredit) bool { return c.payer == payer })
@@ -448,7 +448,7 @@ func (p *modelPayment) books() holdfast.Ledger {
 	l.Refunded = sumOf(filter(p.refunded, func(r *modelRefund) bool { return r.State == holdfast.RefundIsPaid }))
 	l.ManuallyRefunded = l.Refunded - p.refundedByProvider()
 	if h := p.order; h != nil {
-		l.NetSales = h.order.remaining
+		l.NetSales = h.order.remaining + h.order.donation
 		l.RetainedFees = h.order.kept.sum()
 		l.Exchanged = h.ownFund() - h.order.worth()
 		for _, other := range p.paidFor() {

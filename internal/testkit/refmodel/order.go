@@ -30,17 +30,18 @@ type modelOrder struct {
 	origin       *modelChange // that has made it, or nil
 	numberInShow int          // how many orders of the show are older
 
-	bill       modelBill
-	tickets    []*modelTicket
-	transfers  []*holdfast.Transfer
-	orderFee   holdfast.Amounts
-	feeStays   bool // without tickets, for those of the purchase's other orders
-	remaining  int64
-	unassigned int64 // of the credit: refunded at the provider, and staff have not said for what
-	kept       byRate
-	lostFees   byRate // what chargebacks have taken from kept
-	entries    []holdfast.LedgerEntry
-	booked     map[ledgerKey]holdfast.LedgerPart // the revenue at the last entry
+	bill                   modelBill
+	tickets                []*modelTicket
+	transfers              []*holdfast.Transfer
+	orderFee               holdfast.Amounts
+	feeStays               bool // without tickets, for those of the purchase's other orders
+	remaining              int64
+	unassigned             int64 // of the credit: refunded at the provider, and staff have not said for what
+	donation, lostDonation int64 // what is left of it, and what chargebacks have taken
+	kept                   byRate
+	lostFees               byRate // what chargebacks have taken from kept
+	entries                []holdfast.LedgerEntry
+	booked                 map[ledgerKey]holdfast.LedgerPart // the revenue at the last entry
 
 	payments  []holdfast.OrderPayment // without that at the provider
 	refunds   []*modelRefund
@@ -113,6 +114,8 @@ func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 	o.soldMs = m.wallMs
 	o.bill = bill
 	o.remaining = bill.totals().Total()
+	o.donation = bill.donation
+	h.donation = 0
 	o.tickets, o.orderFee = bill.split(h)
 	for _, t := range o.tickets {
 		t.forGuest = t.Amounts.PriceMinor == 0 && t.Type != 0 && e.spec.Prices.Types[t.Type].NeedsCode
@@ -121,8 +124,8 @@ func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 	o.orders = append(o.orders, h)
 	h.state = holdfast.HoldSold
 	h.deadline = 0
-	m.book(o, holdfast.LedgerSale, o.remaining)
-	due := o.remaining
+	m.book(o, holdfast.LedgerSale, o.worth())
+	due := o.worth()
 	for _, c := range o.credits {
 		due -= c.got
 	}
@@ -156,6 +159,7 @@ func (m *model) captureFailed(p *modelPayment) {
 	o.payment = nil
 	o.state = holdfast.OrderUnpaid
 	o.kept = nil
+	o.donation = 0
 	m.book(o, holdfast.LedgerCaptureFailed, p.total)
 	if len(o.openTickets()) == 0 {
 		o.state = holdfast.OrderRefunded

@@ -437,7 +437,7 @@ func (m *model) checkSale(h *modelHold, c *command.Sell) holdfast.Outcome {
 	promo, promoKnown := e.promo(c.Promo)
 	total := h.due(c.Promo)
 	if c.SaleKind.ByStaff() && h.order == nil {
-		total = h.discountedBill(c.Discount()).totals().Total()
+		total = h.discountedBill(c.Discount()).total()
 	}
 	if p != nil {
 		total = p.total
@@ -452,6 +452,8 @@ func (m *model) checkSale(h *modelHold, c *command.Sell) holdfast.Outcome {
 		return holdfast.HoldInPayment
 	case online && (!inPayment || c.Attempt != h.attempt):
 		return holdfast.AttemptStale
+	case e.takesPayments() && h.donation > 0 && (c.SaleKind == holdfast.SoldByInvoice || c.SaleKind == holdfast.SoldComplimentary):
+		return holdfast.DonationNotAllowed
 	case promoKnown && c.Amount != stated:
 		return holdfast.AmountMismatch
 	case online && (p == nil && m.hasOrderFor(c.Payment) || p != nil && !m.mayHaveRef(p, c.Payment)):

@@ -43,7 +43,7 @@ func (m *model) checkPromo(h *modelHold, code holdfast.PromoCode) holdfast.Outco
 // dueWith returns the total or the difference of an unsold hold with staff's discount.
 func (m *model) dueWith(h *modelHold, d holdfast.Discount) (int64, holdfast.Outcome) {
 	if outcome := m.checkPromo(h, d.Promo); outcome != holdfast.OK || h.change == nil {
-		return h.discountedBill(d).totals().Total(), outcome
+		return h.discountedBill(d).total(), outcome
 	}
 	if !h.change.byStaff {
 		return 0, holdfast.ChangeNotAllowed

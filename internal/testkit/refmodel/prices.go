@@ -64,7 +64,11 @@ func (m *model) setPriceTypes(e *modelEvent, c *command.SetPriceTypes) holdfast.
 			return holdfast.PriceOutOfRange
 		}
 	}
+	if !next.donate(c.Donation) {
+		return holdfast.DonationNotAllowed
+	}
 	h.prices = next.prices
+	h.donation = next.donation
 	return holdfast.OK
 }
 

@@ -131,7 +131,7 @@ func (d *driver) checkPurchases(t *dice, stateView *fsm.StateView, e *modelEvent
 		p, _ := d.answering.PurchaseView(e.id, o.ID)
 		b := p.Breakdown
 		total := b.DiscountMinor + b.RoundingMinor + b.OrderFeeMinor + b.KeptMinor + b.RefundedFeesMinor + b.RefundedMinor +
-			b.ChargedBackMinor
+			b.ChargedBackMinor + b.DonationMinor
 		for _, item := range b.Items {
 			total += item.AmountMinor
 		}

@@ -17,7 +17,8 @@ type refundTerms struct {
 	tickets      []*modelTicket
 	amount, most int64 // the buyer gets no more than most
 	keepFees     bool
-	onlyFees     bool  // amount is the fees of all open tickets
+	onlyFees     bool // amount is the fees of all open tickets
+	onlyDonation bool
 	unassigned   int64 // what was refunded at the provider, and pays for it first
 	ofKept       int64 // what also goes back of the money that the order has kept in exchanges
 	atProvider   int64 // the refund at the provider that ends the tickets, and is booked with them
@@ -48,6 +49,9 @@ func (m *model) refundBy(terms refundTerms) {
 // lowerByRefund books a refund, and returns what the buyer gets.
 func (m *model) lowerByRefund(h *modelHold, terms refundTerms) (gets int64) {
 	o := h.order
+	if terms.onlyDonation {
+		return m.lowerByDonation(o, terms.unassigned)
+	}
 	_, lines, fees := o.lines(terms.tickets, terms.orderFee)
 	o.feeStays = o.hasOrderFee() && len(terms.tickets) == len(o.openTickets()) && !terms.orderFee && !terms.onlyFees
 	o.remaining += terms.unassigned
@@ -203,7 +207,11 @@ func (m *model) deduct(
 		if kind == holdfast.LedgerChargeback {
 			o.lostFees.addAll(o.partOf(o.kept, by-credit, priceFirst), +1)
 		}
-		o.takeKept(by - credit)
+		ofDonation := o.takeKept(by - credit)
+		o.donation -= ofDonation
+		if kind == holdfast.LedgerChargeback {
+			o.lostDonation += ofDonation
+		}
 		if isEmptied := credit > 0 && o.remaining == 0 && len(o.openTickets()) > 0; !isEmptied || !endsTickets {
 			m.book(o, kind, booked)
 		}
@@ -321,8 +329,14 @@ func (m *model) reverseChargeback(p *modelPayment, lost modelDispute) {
 		kept := o.partOf(o.lostFees, min(most-back, o.lostFees.sum()), feesFirst)
 		o.lostFees.addAll(kept, -1)
 		o.kept.addAll(kept, +1)
+		var donation int64
+		if !o.isCalledOff() {
+			donation = min(most-back-kept.sum(), o.lostDonation)
+		}
+		o.lostDonation -= donation
+		o.donation += donation
 		m.book(o, holdfast.LedgerChargebackReversed, booked)
-		return back + kept.sum()
+		return back + kept.sum() + donation
 	}
 	p.ledger.ChargedBack -= lost.AmountMinor
 	rest := lost.AmountMinor - lost.linked

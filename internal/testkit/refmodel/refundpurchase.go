@@ -106,7 +106,7 @@ func (m *model) planRefund(e *modelEvent, c *command.Refund) ([]refundTerms, hol
 	amount := c.Amount.AmountMinor
 	currency, _ := e.spec.Currency.Rule()
 	hasOthers := c.WholePurchase && h != nil && len(h.order.orders) > 1
-	isAboutOneOrder := !c.OnlyFees && !hasOthers && len(c.LinkedTickets) == 0
+	isAboutOneOrder := !c.OnlyFees && !c.OnlyDonation && !hasOthers && len(c.LinkedTickets) == 0
 	switch {
 	case amount > 0 && (c.Amount.Currency != e.spec.Currency || amount%currency.ChargeStep != 0):
 		return nil, holdfast.AmountMismatch
@@ -146,6 +146,12 @@ func (h *modelHold) mayRefund(c *command.Refund) holdfast.Outcome {
 }
 
 func (h *modelHold) partsOfRefund(c *command.Refund) (parts []refundTerms, _ holdfast.Outcome) {
+	if c.OnlyDonation {
+		if parts = h.order.donationRefund(c.IsManual()); len(parts) == 0 {
+			return nil, holdfast.NoDonationToRefund
+		}
+		return parts, holdfast.OK
+	}
 	if c.OnlyFees {
 		for _, each := range filter(h.order.orders, func(h *modelHold) bool { return h.order.refundableFees() > 0 }) {
 			parts = append(parts, refundTerms{h: each, onlyFees: true, amount: each.order.refundableFees()})
@@ -227,7 +233,7 @@ func withKeptInExchanges(parts []refundTerms) []refundTerms {
 func withAmount(parts []refundTerms, amount int64) ([]refundTerms, holdfast.Outcome) {
 	rest := payInTurn(parts, amount)
 	for i, part := range parts {
-		more := min(rest, part.h.order.worth()+part.unassigned-part.amount)
+		more := min(rest, part.h.order.worth()-part.h.order.donation+part.unassigned-part.amount)
 		parts[i].amount += more
 		rest -= more
 	}

@@ -170,7 +170,7 @@ func (s *readScene) sellOnline() {
 func (s *readScene) sellAtTheBoxOffice() {
 	sell := func(selections []command.SeatSelection, c command.Sell) holdfast.HoldID {
 		c.Hold = s.later(1, &command.StaffHold{Selections: selections})
-		c.Amount = s.money(s.model.holds[c.Hold].saleBill(&c).totals().Total())
+		c.Amount = s.money(s.model.holds[c.Hold].saleBill(&c).total())
 		s.later(1, &c)
 		return c.Hold
 	}

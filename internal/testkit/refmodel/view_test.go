@@ -77,13 +77,14 @@ func (m *model) holdView(h *modelHold, v holdfast.Hold) holdfast.Hold {
 	tickets, orderFee := bill.split(h.withSeatsInPlace())
 	v.Tickets = ticketViews(tickets, v.Tickets)
 	v.OrderFee = orderFee
+	v.DonationMinor = bill.donation
 	return v
 }
 
 // quoteOf returns what a buyer would pay now, and why they cannot, or 0.
 func (m *model) quoteOf(h *modelHold, d holdfast.Discount) (total int64, refusal holdfast.Outcome) {
 	e := h.event
-	total = h.discountedBill(d).totals().Total()
+	total = h.discountedBill(d).total()
 	switch promo, known := e.promo(d.Promo); {
 	case !known, h.change != nil && promo != nil:
 		return 0, holdfast.PromoUnknown
@@ -165,6 +166,7 @@ func orderView(h *modelHold, v holdfast.Order) holdfast.Order {
 	v.Amount = h.amount()
 	v.Amounts = o.bill.totals()
 	v.OrderFee = o.orderFee
+	v.DonatedMinor = o.bill.donation
 	v.RemainingMinor = o.remaining
 	v.Entries = o.entries
 	v.Payment = o.ref
@@ -190,8 +192,8 @@ func balanceView(h *modelHold, v *holdfast.Order) holdfast.Balance {
 		return minor
 	}
 	b := holdfast.Balance{TotalMinor: o.worth(), KeptMinor: o.kept.sum(), PaidMinor: o.paid(), DueMinor: o.invoiceDue(),
-		UnassignedMinor: o.unassigned,
-		ExchangedMinor:  o.exchanged, RefundedMinor: sum(holdfast.RefundIsPaid), RefundFailedMinor: sum(holdfast.RefundHasFailed),
+		UnassignedMinor: o.unassigned, DonationMinor: o.donation,
+		ExchangedMinor: o.exchanged, RefundedMinor: sum(holdfast.RefundIsPaid), RefundFailedMinor: sum(holdfast.RefundHasFailed),
 		RefundPendingMinor: sum(holdfast.RefundIsPending, holdfast.RefundIsAtBank),
 		RefundDueMinor:     sum(holdfast.RefundIsDue, holdfast.RefundIsOnHold)}
 	if o.state == holdfast.OrderUnpaid {
@@ -253,7 +255,7 @@ func ledgerView(e *modelEvent) (sum holdfast.Ledger) {
 		if o := h.order; o.state == holdfast.OrderUnpaid {
 			sum.Unpaid += o.remaining
 		} else if o.payment == nil {
-			sum.PaidElsewhere += o.remaining + o.kept.sum()
+			sum.PaidElsewhere += o.worth()
 		}
 	}
 	return sum
@@ -342,11 +344,11 @@ func (o *modelOrder) fateOf(ticket holdfast.TicketNumber) (fate holdfast.LedgerE
 	return fate
 }
 
-// bookedSum adds up the order's ledger entries of some kinds, or of all.
+// bookedSum adds up the order's ledger entries of some kinds, or of all, without a donation.
 func (o *modelOrder) bookedSum(kinds ...holdfast.LedgerEntryKind) (sum holdfast.Amounts) {
 	for _, entry := range o.entries {
 		for _, part := range entry.Parts {
-			if len(kinds) == 0 || slices.Contains(kinds, entry.Kind) {
+			if part.Kind != holdfast.PartDonation && (len(kinds) == 0 || slices.Contains(kinds, entry.Kind)) {
 				sum = sum.Plus(part.Amounts)
 			}
 		}
@@ -378,7 +380,7 @@ func proceedsOf(e *modelEvent) (all view.Proceeds) {
 			all.GrossSalesMinor += o.orderFee.Total()
 		}
 		if o.state != holdfast.OrderUnpaid && o.state != holdfast.OrderCancelled {
-			all.GrossMinor += o.worth()
+			all.GrossMinor += o.worth() - o.donation
 			all.BookingFeesMinor -= o.netFees()
 		}
 		all.ExchangesMinor -= o.exchanged

@@ -99,6 +99,9 @@ func Any(t *rapid.T) eventspec.Spec {
 		chargeable(&s)
 	}
 	priceRange(&s)
+	if c := &s.PaymentRules; c.AllowInvoices && c.MinimumTotalMinor > 0 {
+		c.Donations = eventspec.Donations{MaxMinor: c.MinimumTotalMinor, Purpose: c.FeeName}
+	}
 	localTimes(t, &s)
 	removed(t, &s)
 	s.Status = eventspec.Status(rapid.Uint8Max(4).Draw(t, "stage"))

@@ -36,15 +36,27 @@ func (s *Service) Swap(ctx context.Context, ref client.HoldRef, seats client.Ind
 func (s *Service) SetPriceTypes(
 	ctx context.Context, ref client.HoldRef, seats []client.SeatPriceType,
 ) (holdfast.Hold, error) {
+	return s.setPrices(ctx, ref, client.PriceTypesRequest{ByIndex: seats})
+}
+
+func (s *Service) setPrices(ctx context.Context, ref client.HoldRef, request client.PriceTypesRequest) (holdfast.Hold, error) {
+	request.Event = ref.Event
+	request.Buyer = ref.Buyer
+	request.Hold = ref.Hold
 	err := s.changeHold(ctx, client.StepSetPriceTypes, ref, func(ref client.HoldRef) error {
-		_, err := s.Client.SetPriceTypes(ctx, client.PriceTypesRequest{IdempotencyKey: ref.IdempotencyKey,
-			Event: ref.Event, Buyer: ref.Buyer, Hold: ref.Hold, ByIndex: seats})
+		request.IdempotencyKey = ref.IdempotencyKey
+		_, err := s.Client.SetPriceTypes(ctx, request)
 		return err
 	})
 	if err != nil {
 		return holdfast.Hold{}, err
 	}
 	return s.Client.GetHold(ctx, ref.Event, ref.Hold)
+}
+
+// SetDonation sets what the buyer gives on top; 0 removes it. A payment in progress is cancelled first.
+func (s *Service) SetDonation(ctx context.Context, ref client.HoldRef, minor int64) (holdfast.Hold, error) {
+	return s.setPrices(ctx, ref, client.PriceTypesRequest{Donation: holdfast.ChoosePrice(&minor)})
 }
 
 // secondTrySuffix is appended to an idempotency key for the second try in changeHold. Do not change it: frontends of

@@ -154,7 +154,7 @@ func (s *Service) soldResult(ctx context.Context, event *eventcache.Event, hold 
 	order, err := s.Client.GetOrder(ctx, event.Ref, hold.ID.Order())
 	return BeginResult{
 		Hold:  hold,
-		Quote: billOf(event, order.Tickets, order.OrderFee, order.Amount),
+		Quote: billOf(event, order.Tickets, order.OrderFee, order.DonatedMinor, order.Amount),
 		Order: &order,
 	}, err
 }

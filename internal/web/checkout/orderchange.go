@@ -24,7 +24,7 @@ func (s *Service) ConfirmChange(ctx context.Context, event *eventcache.Event, h 
 		return result, ErrHoldChanged
 	}
 	due := holdfast.Money{AmountMinor: max(shownMinor, 0), Currency: h.Change.Currency}
-	result = BeginResult{Hold: h, Expires: s.Now().Add(h.TimeLeft()), Quote: billOf(event, h.Tickets, h.OrderFee, due)}
+	result = BeginResult{Hold: h, Expires: s.Now().Add(h.TimeLeft()), Quote: billOf(event, h.Tickets, h.OrderFee, 0, due)}
 	if due.AmountMinor == 0 {
 		order, err := s.Client.Sell(ctx,
 			client.SellRequest{Event: event.Ref, Hold: h.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: due,
@@ -66,5 +66,5 @@ func (s *Service) CompletedResult(ctx context.Context, event *eventcache.Event, 
 		return BeginResult{}, err
 	}
 	paid := holdfast.Money{AmountMinor: order.Balance.PaidMinor, Currency: order.Amount.Currency}
-	return BeginResult{Hold: h, Quote: billOf(event, order.Tickets, order.OrderFee, paid), Order: &order}, nil
+	return BeginResult{Hold: h, Quote: billOf(event, order.Tickets, order.OrderFee, 0, paid), Order: &order}, nil
 }

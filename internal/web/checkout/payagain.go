@@ -56,7 +56,7 @@ func (s *Service) PayAgain(
 			return result, err
 		}
 		requestedAt = s.Now()
-		result.Quote = billOf(event, q.Tickets, q.OrderFee, q.Total)
+		result.Quote = billOf(event, q.Tickets, q.OrderFee, q.DonationMinor, q.Total)
 		request.Attempt = result.Hold.Attempt + 1
 		request.Amount = q.Total
 		request.CaptureMethod = payments.ProviderInfo().MethodsFor(event).CaptureMethod(q.Total)

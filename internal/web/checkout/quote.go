@@ -16,10 +16,10 @@ import (
 )
 
 // billOf groups the amounts of a hold, a quote or an order into line items.
-func billOf(event *eventcache.Event, tickets []holdfast.Ticket, orderFee holdfast.Amounts,
+func billOf(event *eventcache.Event, tickets []holdfast.Ticket, orderFee holdfast.Amounts, donationMinor int64,
 	total holdfast.Money) ordersummary.Bill {
 	e := event.Settings()
-	return ordersummary.NewBill(&e.Spec, e.Layout, tickets, orderFee, total)
+	return ordersummary.NewBill(&e.Spec, e.Layout, tickets, orderFee, donationMinor, total)
 }
 
 // Quote returns the price of a hold, including any fees, tax and promotion configured for the event. If the total is
@@ -41,7 +41,7 @@ func (s *Service) Quote(
 		}
 		q = &read
 	}
-	quote := billOf(event, q.Tickets, q.OrderFee, q.Total)
+	quote := billOf(event, q.Tickets, q.OrderFee, q.DonationMinor, q.Total)
 	if q.Refused != 0 && q.Refused != holdfast.HoldInPayment {
 		return quote, &holdfast.Refusal{Op: "quote", Outcome: q.Refused}
 	}
@@ -51,7 +51,7 @@ func (s *Service) Quote(
 // AmountDue returns the bill of a hold whose amount is already fixed: during a payment, and for an unpaid order. The hold
 // must come from GetHold.
 func AmountDue(event *eventcache.Event, h holdfast.Hold) ordersummary.Bill {
-	return billOf(event, h.Tickets, h.OrderFee, h.Amount)
+	return billOf(event, h.Tickets, h.OrderFee, h.DonationMinor, h.Amount)
 }
 
 // IsPromoError reports whether an error is about the promotion code.

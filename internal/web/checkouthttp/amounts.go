@@ -1,9 +1,12 @@
 package checkouthttp
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -44,4 +47,36 @@ func typedPrice(p *server.PageRequest, t holdfast.Ticket) (holdfast.ChosenPrice,
 		return holdfast.ChosenPrice{}, nil
 	}
 	return holdfast.ChoosePrice(&minor), nil
+}
+
+// addDonationField gives the page its field for a donation, which is empty until the buyer types one.
+func addDonationField(p *server.PageRequest, v *page.CheckoutView, h holdfast.Hold) {
+	rules := p.View.Event.Spec.PaymentRules.Donations
+	if !rules.AreTaken() && h.DonationMinor == 0 {
+		return
+	}
+	v.Donation = &page.DonationField{Purpose: rules.Purpose}
+	if h.DonationMinor > 0 {
+		v.Donation.Value = p.Locale.Amount(present.Money(p, h.DonationMinor))
+	}
+	v.HasAmountFields = true
+}
+
+// changeDonation gives the hold the donation in the form, if that is another. An empty field means none.
+func (s *Service) changeDonation(p *server.PageRequest, h holdfast.Hold) (_ holdfast.Hold, changed bool, _ error) {
+	if !p.PostForm.Has("donation") {
+		return h, false, nil
+	}
+	minor, ok := locale.ParseAmount(cmp.Or(strings.TrimSpace(p.PostFormValue("donation")), "0"), p.View.Event.Spec.Currency)
+	switch {
+	case !ok:
+		return h, false, &holdfast.Refusal{Outcome: holdfast.DonationNotAllowed}
+	case minor == h.DonationMinor:
+		return h, false, nil
+	}
+	next, err := s.cfg.Checkout.SetDonation(p.Context(), client.HoldRef{Event: p.Event.Ref, Buyer: h.Buyer, Hold: h.ID}, minor)
+	if err != nil {
+		return h, false, err
+	}
+	return next, true, nil
 }

@@ -184,6 +184,7 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 		v.Hold.Seats = shop.WithPriceTypeChoices(p, h,
 			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.AddOn }))
 		addPriceFields(p, &v, h)
+		addDonationField(p, &v, h)
 		if h.OrderFee.Total() > 0 { // the bill has a line for it
 			leaveOutOrderFee(p, v.Hold.Seats)
 		}
@@ -242,6 +243,11 @@ func (s *Service) checkoutFormOf(p *server.PageRequest, h holdfast.Hold) error {
 	}
 	body.Seats, body.TotalMinor = shownInForm(p)
 	h, changed, err := s.changePriceTypes(p, h)
+	if err == nil {
+		var donates bool
+		h, donates, err = s.changeDonation(p, h)
+		changed = changed || donates
+	}
 	if addOns := present.ChangedAddOns(p, p.PostForm, h.Seats); err == nil && len(addOns) > 0 {
 		h, err = s.cfg.Shop.SetAddOns(p, h, addOns)
 		changed = true

@@ -247,7 +247,8 @@ var texts = map[string]string{
 		"This would leave a single empty seat. Please move along by one, or choose other seats."),
 	"add_on_unavailable": locale.Message(
 		"We don't have that many left. Choose fewer, or continue without this add-on."),
-	"price_out_of_range": locale.Message("You cannot choose this price. Nothing was changed."),
+	"donation_not_allowed": locale.Message("We cannot take this amount as a donation. Nothing was changed."),
+	"price_out_of_range":   locale.Message("You cannot choose this price. Nothing was changed."),
 	"price_type_limit": locale.Message(
 		"An order cannot have that many tickets at this price. Your prices have not changed."),
 	"wheelchair_limit": locale.Message(

@@ -245,6 +245,9 @@ type Seat struct {
 	OwnPrice *PriceField
 }
 
+// DonationField is where a buyer types a donation.
+type DonationField struct{ Purpose, Value string }
+
 // PriceField is where a buyer chooses a price, without fees and tax.
 type PriceField struct {
 	Field, Value string

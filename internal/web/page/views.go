@@ -372,7 +372,8 @@ func (v CheckoutView) AsksForInvoice() bool {
 
 // CheckoutView is the checkout: /e/EVENT/checkout.
 type CheckoutView struct {
-	HasAmountFields bool // the buyer can type an amount that changes the total
+	HasAmountFields bool           // the buyer can type an amount that changes the total
+	Donation        *DonationField // nil if the buyer cannot donate
 	Frame
 	Location  *Location // nil without numbered seats
 	NewTab    *NewTab   // nil outside a frame

@@ -62,6 +62,11 @@ func (r *Request) limitsBehind(code string) (sentences []string) {
 				perOrder(t.Name, int64(t.PerOrderMax))
 			}
 		}
+	case holdfast.DonationNotAllowed.String():
+		if rules := spec.PaymentRules.Donations; rules.AreTaken() {
+			sentences = append(sentences, l.Text("You can donate up to {max}.",
+				"max", l.Money(holdfast.Money{AmountMinor: rules.MaxMinor, Currency: spec.Currency})))
+		}
 	case holdfast.PriceOutOfRange.String():
 		perTier(func(t *eventspec.Tier) {
 			if t.Range.IsSet() {

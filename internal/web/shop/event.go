@@ -46,6 +46,7 @@ type EventResponse struct {
 	Tiers            []eventcache.Tier        `json:"tiers"`
 	Sections         []eventcache.Section     `json:"sections"`
 	Allocations      []string                 `json:"allocations,omitempty"`
+	Donations        *DonationsResponse       `json:"donations,omitempty"` // present if buyers can add a donation
 	Phases           []PhaseResponse          `json:"phases,omitempty"`
 	Questions        []QuestionResponse       `json:"questions,omitempty"`
 	Queue            *queuehttp.QueueResponse `json:"queue,omitempty"`
@@ -147,6 +148,7 @@ func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
 	}
 	response.MoreTicketsMs = holdfast.WallMs(v.Event.MoreTicketsAt)
 	response.Tiers = eventcache.Tiers(v.Event)
+	response.Donations = donationsOf(v.Event.Spec.PaymentRules.Donations)
 	for i := range response.Tiers {
 		response.Tiers[i].Available = new(disclose(v.Available.Tiers[i].Tickets))
 	}

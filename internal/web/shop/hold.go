@@ -71,8 +71,9 @@ type HoldResponse struct {
 	Event string                 `json:"event"`
 	State string                 `json:"state" jsonschema_extras:"enumOf=HoldState"`
 	Seats []present.SeatResponse `json:"seats"`
-	// The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.
+	// The fee for the whole order, with its tax. It, the donation and the prices of the seats add up to the amount.
 	OrderFeeMinor int64          `json:"order_fee_minor,omitempty"`
+	DonationMinor int64          `json:"donation_minor,omitempty"`
 	Amount        holdfast.Money `json:"amount"` // with fees and tax
 	DeadlineMs    int64          `json:"deadline_ms"`
 	RemainingMs   int64          `json:"remaining_ms"`
@@ -328,7 +329,7 @@ func (s *Service) newHoldResponse(event *view.Event, hold holdfast.Hold) HoldRes
 		}
 	}
 	return HoldResponse{ID: hold.ID.String(), Event: event.Name, State: hold.State.String(),
-		Seats: seats, OrderFeeMinor: hold.OrderFee.Total(), Amount: hold.Total(),
+		Seats: seats, OrderFeeMinor: hold.OrderFee.Total(), DonationMinor: hold.DonationMinor, Amount: hold.Total(),
 		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.cfg.Now().Add(remaining).UnixMilli(),
 		Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
 }

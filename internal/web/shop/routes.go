@@ -26,6 +26,7 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("DELETE /api/v1/holds/{hold}", server.Visit, s.WithHold(s.releaseHold))
 	routes.Add("POST /api/v1/holds/{hold}/extend", server.Visit, s.WithHold(s.extendHold))
 	routes.Add("POST /api/v1/holds/{hold}/price-types", server.Visit, s.WithHold(s.setPriceTypes))
+	routes.Add("POST /api/v1/holds/{hold}/donation", server.Visit, s.WithHold(s.setDonation))
 
 	routes.Add("GET /{$}", server.Visit, server.Page(s.programmePage))
 	routes.Add("GET /organizers/{organization}", server.Visit, server.Page(s.programmePage))

@@ -105,6 +105,7 @@ func buying() []State {
 		checkout("chosen-price", func(v *page.CheckoutView) {
 			v.HasAmountFields = true
 			v.Hold.Seats[0].OwnPrice = &page.PriceField{Field: "price-1", Value: "89.00", Min: euros(500), Max: euros(20000), HasSurcharge: true}
+			v.Donation = &page.DonationField{Purpose: "For our youth theatre"}
 		}),
 		checkout("price-types", func(v *page.CheckoutView) {
 			for i := range v.Hold.Seats {
