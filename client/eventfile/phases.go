@@ -97,6 +97,9 @@ func (f *reader) readPhases(in []Phase) {
 		f.fileFields[field+".join"] = field + ".join_before"
 		f.readAudience(p.Audience, out, field+".audience")
 		out.AttendedBefore = p.AttendedBefore
+		if _, err := time.Parse(time.DateOnly, p.AttendedBefore); err != nil && p.AttendedBefore != "" {
+			f.addError(field+".attended_before", "%.40q is not a day, such as 2027-01-31", p.AttendedBefore)
+		}
 		out.Ballot = f.readBallot(p.Ballot, field+".ballot")
 		for _, name := range p.Allocations {
 			out.Allocations = append(out.Allocations, f.allocationNamed(name, field+".allocations"))

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -286,7 +285,7 @@ func (s *Spec) validatePhase(field string, i int) error {
 		return invalid(field+".audience", "unknown audience %d", p.Audience)
 	case (p.Audience == ForAddresses) != (len(p.Addresses) > 0):
 		return invalid(field+".audience", "%d email addresses for audience %d", len(p.Addresses), p.Audience)
-	case p.Audience == ForAttendees && !isDay(p.AttendedBefore):
+	case p.Audience == ForAttendees && !isLocalTime(p.AttendedBefore+" 00:00"):
 		return invalid(field+".attended_before", "a phase for earlier attendees needs a day, such as 2027-01-31")
 	case p.Audience != ForAttendees && p.AttendedBefore != "":
 		return invalid(field+".attended_before", "only a phase for earlier attendees has it")
@@ -308,11 +307,6 @@ func (s *Spec) validatePhase(field string, i int) error {
 		}
 	}
 	return nil
-}
-
-func isDay(text string) bool {
-	_, err := time.Parse(time.DateOnly, text)
-	return err == nil
 }
 
 // SellsToEveryone reports whether a buyer without a code can get available seats of an allocation, at the time fromMs or later
