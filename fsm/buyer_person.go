@@ -78,6 +78,9 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 	if m.firstOrderFor(c.Hold) != 0 {
 		return holdfast.ChangeNotAllowed
 	}
+	if c.IsAddressee {
+		return m.keepAddressee(c)
+	}
 
 	m.setPerson(c.Hold, c.Ciphertext)
 	// For an order this is a step of the change of its address, which has its own record.
@@ -358,9 +361,11 @@ func answerPerson(m *Machine, c *query.Call, q query.HoldRequest) (answer query.
 		return answer, nil
 	}
 	answer.Ciphertext, _ = m.Person(q.Hold)
+	answer.Addressee = m.event(c.Event).addresseeOf(q.Hold.Order())
 	if first := m.firstOrderFor(q.Hold); first != 0 {
 		answer.FirstEvent = s.eventOf(s.orders.At(first)).id
 		answer.FirstOrder = s.orderID(first)
+		answer.Addressee = s.eventOf(s.orders.At(first)).addresseeOf(answer.FirstOrder)
 	} else if link := m.event(c.Event).findExpected(q.Hold); link != nil {
 		answer.LinkRecipient = link.Recipient
 	}

@@ -302,6 +302,10 @@ func (m *Machine) adoptEvents(from *Machine) {
 		m.output.result.Effect = from.state.lastEffectID
 	}
 	m.state.lastEffectID = from.state.lastEffectID
+	if from.state.countsEveryOrder() && !m.state.countsEveryOrder() {
+		from.state.clusterVersion = m.state.clusterVersion
+		from.state.recountSums()
+	}
 	m.state.orderIndex.Add(&from.state.orderIndex)
 	for _, e := range events {
 		e.offersDue = false // this shard makes the offers, unless it is paused after a restore

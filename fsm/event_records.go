@@ -32,6 +32,8 @@ type topicRecords struct {
 	// NextReminderMs is the earliest orderDetails.reminderMs in a voucher shop; 0: none.
 	NextReminderMs int64 `cbor:"45,keyasint,omitzero"`
 
+	Addressees []*keptAddressee `cbor:"25,keyasint,omitempty"` // sorted by purchase
+
 	AllocationPeaks []allocationPeak     `cbor:"16,keyasint,omitempty"`
 	Deductions      []holdfast.Deduction `cbor:"17,keyasint,omitempty"` // in the order in which they were entered
 
@@ -54,7 +56,7 @@ type serials struct {
 // areConsistent reports whether stored records have the invariants on which commands and reads rely.
 func (e *topicRecords) areConsistent() bool {
 	return e.Life.SaleAtEnd <= holdfast.SaleClosed && e.External.isSorted() && e.Notices.areConsistent() &&
-		e.Review.hasValidDecisions() && e.hasValidVoucherUses() && !slices.ContainsFunc(e.Imports, importJob.isInconsistent)
+		e.Review.hasValidDecisions() && e.hasSortedAddressees() && e.hasValidVoucherUses() && !slices.ContainsFunc(e.Imports, importJob.isInconsistent)
 }
 
 // withinLimits is for Check. A reader of snapshots does not ask it, because a limit is a rule for new input.

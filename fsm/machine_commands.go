@@ -134,6 +134,7 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	// First make the changes that are due because time has passed, so that the entry's commands see the updated state.
 	m.beginAction()
 	if reachesVersion2 {
+		m.state.recountSums()
 		m.resumeUndecidedRefunds()
 	}
 	m.expireHolds()

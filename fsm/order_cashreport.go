@@ -61,13 +61,9 @@ func (e *event) addPartsToCashReport(add func(atMs int64, total view.CashierTota
 // addSaleToCashReport calls add for an order that staff have sold, with the time at which it counts.
 func (s *state) addSaleToCashReport(o *orderRecord, details *orderDetails, add func(atMs int64, total view.CashierTotal)) {
 	e := s.eventOf(o)
-	sale := view.CashierTotal{Cashier: e.cashier(o.Cashier), By: o.Kind.String(), Orders: 1,
-		SoldMinor: s.tendersOfSale(o, details)[o.tenderAtSale()]}
-	for _, t := range s.ticketsOf(o) {
-		if !t.AddOn {
-			sale.Tickets++
-		}
-	}
+	counts := s.countsOfSale(o, new(s.saleEntry(o, details)))
+	sale := view.CashierTotal{Cashier: e.cashier(o.Cashier), By: o.Kind.String(), Orders: int(counts.Orders),
+		Tickets: int(counts.Tickets), SoldMinor: s.tendersOfSale(o, details)[o.tenderAtSale()]}
 	add(o.SoldAtMs, sale)
 	for _, entry := range s.entriesOf(details) {
 		if unpaid := entry.Tenders[holdfast.TenderInvoice]; unpaid > 0 {

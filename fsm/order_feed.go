@@ -91,7 +91,9 @@ func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step fu
 		}
 		step()
 		o := s.orders.At(e.orders[position])
-		page.Orders = append(page.Orders, s.orderView(e.orders[position]))
+		order := s.orderView(e.orders[position])
+		page.Orders = append(page.Orders, order)
+		page.Holders = append(page.Holders, s.holdersAmong(o, order.Tickets)...)
 		page.Changes = append(page.Changes, o.Change)
 		page.Persons = append(page.Persons, s.buyerOf(o))
 	}

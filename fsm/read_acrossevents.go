@@ -58,6 +58,12 @@ func (s *state) indexEvent(x *orderindex.Index, e *event) {
 			x.AddChange(e.spec.Organization, orderindex.Change{Number: o.Change, Order: name})
 		}
 		s.indexAddresses(x, o, name)
+	}
+	s.indexSums(x, e)
+}
+
+func (s *state) indexSums(x *orderindex.Index, e *event) {
+	for slot, o := range s.ordersOf(e) {
 		s.indexSale(x, o)
 		details := s.detailsOf(o)
 		for _, entry := range s.entriesOf(&details) {
@@ -115,12 +121,12 @@ func (m *Machine) setEmailHash(order orderSlot, mail holdfast.EmailHash) {
 func (s *state) indexSale(x *orderindex.Index, o *orderRecord) {
 	details := s.detailsOf(o)
 	sale := s.saleEntry(o, &details)
-	s.addToSums(x, s.eventOf(o), o, &details.Quote, &sale, orderindex.Sum{Orders: 1})
+	s.addToSums(x, s.eventOf(o), o, &details.Quote, &sale, s.countsOfSale(o, &sale))
 }
 
 func (s *state) indexEntry(x *orderindex.Index, e *event, o *orderRecord, q *eventspec.Quote, entry *entryRecord) {
 	if entry.Receipt != 0 || !entry.Tickets.isEmpty() || o.Kind.ByStaff() {
-		s.addToSums(x, e, o, q, entry, orderindex.Sum{})
+		s.addToSums(x, e, o, q, entry, s.countsOf(o, entry))
 	}
 }
 
@@ -152,19 +158,9 @@ func (e *event) setLetterhead(sum *orderindex.Sum, serial uint32) {
 }
 
 // addToSums adds a ledger entry to one sum for each of its tenders and tax rates. The first with the tickets' rate gets
-// the counts too, starting from those of `first`.
+// the counts of `first` too.
 func (s *state) addToSums(x *orderindex.Index, e *event, o *orderRecord, q *eventspec.Quote, entry *entryRecord,
 	first orderindex.Sum) {
-	isSale := entry.Kind == holdfast.LedgerSale
-	for index, t := range s.ticketsOf(o) {
-		switch {
-		case t.AddOn || !entry.Tickets.has(index):
-		case isSale:
-			first.Tickets++
-		default:
-			first.TicketsBack++
-		}
-	}
 	s.tenderShares.Each(entry.Issued.Shares, func(share *tenderShare) {
 		var sum orderindex.Sum
 		if share.Class == eventspec.TaxClassOf(false) {

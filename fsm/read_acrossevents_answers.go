@@ -101,15 +101,21 @@ func (m *Machine) listEvents(c *query.Call, q query.EventsRequest, ids []holdfas
 		if len(part.Answer) == query.EventsWithOrdersMax {
 			break
 		}
-		e := m.event(id)
-		facts := m.state.factsOf(e, id)
-		isOwn := slices.Contains(organizations, facts.show.Organization)
-		if isOwn && (q.Before == 0 || id < q.Before) && cmp.Or(q.Show, facts.show.Name) == facts.show.Name {
-			part.Answer = append(part.Answer, query.EventWithOrders{ID: id, Name: facts.name,
-				Organization: facts.show.Organization, Orders: facts.orders, Offloaded: e == nil})
+		e := m.eventWithOrders(id)
+		isOwn := slices.Contains(organizations, e.Organization)
+		if isOwn && (q.Before == 0 || id < q.Before) && cmp.Or(q.Show, e.Show) == e.Show {
+			part.Answer = append(part.Answer, e)
 		}
 	}
 	return part, err
+}
+
+func (m *Machine) eventWithOrders(id holdfast.EventID) query.EventWithOrders {
+	e := m.event(id)
+	facts := m.state.factsOf(e, id)
+	listing, _ := m.Listing(id)
+	return query.EventWithOrders{ID: id, Name: facts.name, Organization: facts.show.Organization, Show: facts.show.Name,
+		Orders: facts.orders, Offloaded: e == nil, StartsMs: listing.StartsMs, EndsMs: listing.EndsMs}
 }
 
 func answerEventsWithOrders(m *Machine, c *query.Call, q query.EventsRequest) (eventsPart, error) {
@@ -175,6 +181,9 @@ func (m *Machine) MayHaveOrdersOf(event holdfast.EventID, mail holdfast.EmailHas
 
 // answerOrderChanges does not wait for an event that is migrating: its changes stay in this shard's feed.
 func answerOrderChanges(m *Machine, c *query.Call, q query.ChangesRequest) (changes []query.OrderChange, _ error) {
+	if q.OnlyEnd {
+		return []query.OrderChange{{Number: m.state.orderIndex.LastChange, Event: math.MaxUint32}}, nil
+	}
 	after := orderindex.Change{Number: q.After.Number, Order: orderindex.Order{Event: q.After.Event,
 		Position: q.After.Position}}
 	limit := int(min(q.Limit, query.FeedOrdersMax+1))

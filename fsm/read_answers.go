@@ -104,6 +104,7 @@ var machineAnswers = query.Table(
 	query.Answer(query.BankTransfers, answerBankTransfers),
 	query.Answer(query.Voucher, answerVoucher),
 	query.Answer(query.IsAttendee, answerIsAttendee),
+	query.Answer(query.OpenPayments, answerOpenPayments),
 	query.Answer(query.Attention, answerAttention),
 	query.Answer(query.OrderHistory, answerOrderHistory),
 	query.Answer(query.OrderPosition, answerOrderPosition),
@@ -436,14 +437,9 @@ func (sv *StateView) sendOrders(id holdfast.EventID, q query.Range, withPersons 
 		buyer := s.buyerOf(record)
 		page.Persons = append(page.Persons, buyer)
 		size += len(buyer)
-		for _, t := range o.Tickets {
-			if t.Holder.IsZero() {
-				continue
-			}
-			if holder := s.holderOf(record, t.Holder); holder != nil {
-				page.Holders = append(page.Holders, query.Holder{Transfer: t.Holder, Person: holder})
-				size += len(holder)
-			}
+		for _, holder := range s.holdersAmong(record, o.Tickets) {
+			page.Holders = append(page.Holders, holder)
+			size += len(holder.Person)
 		}
 	}
 	return send(page)

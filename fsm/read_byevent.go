@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
@@ -72,6 +73,19 @@ func (s *state) hasBuyer(o *orderRecord) bool {
 func (s *state) buyerOf(o *orderRecord) []byte {
 	first := s.orders.At(s.purchaseOf(o).First)
 	return s.personAt(first.Person, s.idOf(first).Hold())
+}
+
+// holdersAmong returns the friends who hold these tickets of an order, unless they are erased.
+func (s *state) holdersAmong(o *orderRecord, tickets []holdfast.Ticket) (holders []query.Holder) {
+	for _, t := range tickets {
+		if t.Holder.IsZero() {
+			continue
+		}
+		if holder := s.holderOf(o, t.Holder); holder != nil {
+			holders = append(holders, query.Holder{Transfer: t.Holder, Person: holder})
+		}
+	}
+	return holders
 }
 
 // holderOf returns the encrypted personal data of the friend in one of an order's transfers, or nil if there is none.

@@ -119,6 +119,9 @@ type Seller struct {
 	PayTo string `yaml:"pay_to,omitempty" example:"IBAN DE02 1203 0000 0000 2020 51"`
 	// How many days after its sale an invoice is due.
 	InvoiceDays uint8 `yaml:"invoice_days,omitempty" default:"InvoiceDaysDefault" example:"30"`
+	// For how many years the law makes you keep invoices, counted from the end of the year of their issue. For so long, they
+	// keep their addressee when the buyer is erased.
+	InvoiceYears uint8 `yaml:"invoice_years,omitempty" default:"InvoiceYearsDefault" example:"8"`
 }
 
 func (f *Seller) links(spec any) []link {
@@ -129,6 +132,7 @@ func (f *Seller) links(spec any) []link {
 		{&f.TaxID, &s.TaxID},
 		{&f.PayTo, &s.PayTo},
 		{&f.InvoiceDays, &s.InvoiceDays},
+		{&f.InvoiceYears, &s.InvoiceYears},
 	}
 }
 

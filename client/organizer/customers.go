@@ -6,7 +6,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// GetCustomer returns what the buyer of an order has bought from the organization under the same email address, in all events.
+// GetCustomer returns what the buyer of an order has bought from the organization under the same email address, in all events, and the
+// tickets that friends have transferred to them. In place of an order, the id of a transfer names its friend, and the hold of a payment link
+// or a bank transfer its customer. FindOrders returns both.
 var GetCustomer = define[OrderRef, Customer](Row{Name: "getCustomer", Route: "GET /events/{event}/orders/{order}/customer",
 	Roles: OrderReaders, Command: "order customer", Needs: MasterKeys,
 	Summary: "Show a buyer's purchases in all events, and their consent to marketing",
@@ -14,8 +16,9 @@ var GetCustomer = define[OrderRef, Customer](Row{Name: "getCustomer", Route: "GE
 
 // Customer is a buyer across events.
 type Customer struct {
-	Name  string `json:"name"`
-	Email string `json:"email"`
+	Name      string `json:"name"`
+	Email     string `json:"email"`
+	Addressee string `json:"addressee,omitempty"` // of the invoice of the order that the request names
 	// EmailConfirmedAt is when they first showed that the address is theirs; absent if they have not.
 	EmailConfirmedAt time.Time `json:"email_confirmed_at,omitzero"`
 	// "bounced" if an email to the address has failed within 90 days, or "complained" if it has reported one as spam.
@@ -27,8 +30,11 @@ type Customer struct {
 	// Spent has what their orders have earned after refunds, in each currency. Imported orders have earned nothing.
 	Spent []holdfast.Money `json:"spent"`
 	// Orders has those of the newest events first: at most 1,000, and HasMore says whether there are others.
-	Orders  []CustomerOrder `json:"orders"`
-	HasMore bool            `json:"has_more,omitempty"`
+	Orders    []CustomerOrder `json:"orders"`
+	HasMore   bool            `json:"has_more,omitempty"`
+	Purchases int             `json:"purchases"` // to which these orders belong
+	// Received has other buyers' orders, each with only the tickets that this customer holds, and no amount. It counts towards the limit.
+	Received []CustomerOrder `json:"received,omitempty"`
 }
 
 // CustomerOrder is an order of a customer, in short.
@@ -45,6 +51,10 @@ type CustomerOrder struct {
 	// Amount is what it has earned after refunds or, if it is imported, what its tickets have cost elsewhere.
 	Amount   holdfast.Money `json:"amount"`
 	Imported bool           `json:"imported,omitempty"`
+	Purchase string         `json:"purchase"` // the id of its purchase's first order
+	// Transferred and TransferredUsed count those of the valid tickets, and of those checked in, that other people hold.
+	Transferred     int `json:"transferred,omitempty"`
+	TransferredUsed int `json:"transferred_attended,omitempty"`
 }
 
 // Consent is an opt-in to marketing.

@@ -32,7 +32,7 @@
 //   - Find the order: [FindOrders], [GetOrder], [GetOrderHistory]
 //   - Resend or print tickets: [EmailOrder], [PrintTickets]
 //   - Refund, reseat or exchange: [PreviewRefund], [Refund], [Reseat], [PreviewChange], [ChangeOrder]
-//   - Correct, export or erase personal data: [ChangeBuyer], [ExportBuyer], [EraseBuyer]
+//   - Correct, export or erase personal data: [ChangeBuyer], [ExportBuyer], [PreviewErasure], [EraseBuyer]
 //   - Keep notes: [ListNotes], [AddNote], [RemoveNote]
 //
 // # Check guests in

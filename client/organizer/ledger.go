@@ -16,11 +16,13 @@ var (
 	GetReceipts = define[OrderRef, Receipts](Row{Name: "getOrderReceipts",
 		Route: "GET /events/{event}/orders/{order}/receipts", Roles: OrderReaders, Command: "order receipts",
 		Summary: "Read the receipts and credit notes of an order",
+		Needs:   MasterKeys,
 		Example: "holdfast order receipts hamlet K7M3QXA --pdf receipts.pdf",
 	})
-	// PrintReceipts returns the documents of GetReceipts as a PDF. It fails with not_found if there is none.
+	// PrintReceipts returns the documents of GetReceipts as a PDF. It fails with not_found if there is none, or if the
+	// addressee of an invoice is gone. An erased buyer's invoices keep theirs for the years of seller.invoice_years.
 	PrintReceipts = define[ReceiptsPrintRequest, File](Row{Name: "printOrderReceipts",
-		Route: "GET /events/{event}/orders/{order}/receipts.pdf", Roles: OrderReaders, Command: "order receipts",
+		Route: "GET /events/{event}/orders/{order}/receipts.pdf", Roles: OrderReaders, Command: "order receipts", Needs: MasterKeys,
 		Summary: "Download the receipts and credit notes of an order as a PDF"})
 )
 

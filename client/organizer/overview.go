@@ -56,6 +56,7 @@ type Overview struct {
 	Status    string            `json:"status"`
 	Currency  holdfast.Currency `json:"currency"`
 	Orders    int               `json:"orders"`
+	Purchases int               `json:"purchases"` // as orders, but a purchase with exchanges or later add-ons counts once
 	Available int               `json:"available"` // without those on hold
 	OnHold    int               `json:"on_hold"`   // unsold tickets that allocations keep off sale; "held" counts those in baskets
 	Blocked   int               `json:"blocked"`

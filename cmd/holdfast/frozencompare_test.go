@@ -43,10 +43,20 @@ var newLines = []exception{
 	{`/receipts\.pdf`, `Account holder: .+`},
 }
 
-// withImports lists the counts in which v0.1.0 had the frozen site's imported orders, although they never passed its checkout.
-var withImports = []exception{{`/tour-kiel/overview$`, `\.funnel\.[0-2]\.count`}}
+// The frozen site has so many imported orders, and so many exchanges, each of one ticket.
+const (
+	importedOrders = 2
+	exchanges      = 3
+)
 
-const importedOrders = 2
+// overcounted lists the counts that v0.1.0 had too high, and by how much.
+var overcounted = map[exception]float64{
+	// Imported orders never passed the checkout.
+	{`/tour-kiel/overview$`, `\.funnel\.[0-2]\.count`}: importedOrders,
+	// The daily sales count purchases.
+	{`/organizer/sales\?`, `\.(days|totals)\.0\.(orders|tickets)`}: importedOrders + exchanges,
+	{`/organizer/sales\?`, `\.(days|totals)\.0\.tickets_back`}:     exchanges,
+}
 
 // runningMsMax is how far the clock of holds may run between the record and the test.
 const runningMsMax = 10 * 60 * 1000
@@ -54,7 +64,10 @@ const runningMsMax = 10 * 60 * 1000
 // lossesOf returns what the answer got lacks.
 func lossesOf(want recordedAnswer, got any) []string {
 	c := comparison{ignored: exceptionsFor(want.Path, changingValues), newLines: exceptionsFor(want.Path, newLines),
-		withImports: exceptionsFor(want.Path, withImports), isForBuyers: strings.HasPrefix(want.Path, "/api/v1/events/")}
+		isForBuyers: strings.HasPrefix(want.Path, "/api/v1/events/")}
+	for e, by := range overcounted {
+		c.overcounted = append(c.overcounted, overcount{exceptionsFor(want.Path, []exception{e}), by})
+	}
 	c.compare("", got, want.Body)
 	return c.losses
 }
@@ -68,10 +81,15 @@ func exceptionsFor(request string, all []exception) (subjects []*regexp.Regexp) 
 	return subjects
 }
 
+type overcount struct {
+	paths []*regexp.Regexp
+	by    float64
+}
+
 type comparison struct {
 	ignored     []*regexp.Regexp
 	newLines    []*regexp.Regexp
-	withImports []*regexp.Regexp
+	overcounted []overcount
 	isForBuyers bool
 	losses      []string
 }
@@ -108,8 +126,10 @@ func (c *comparison) compare(path string, got, want any) {
 		}
 	case float64:
 		number, isNumber := got.(float64)
-		if matchesAny(c.withImports, path) {
-			want -= importedOrders
+		for _, count := range c.overcounted {
+			if matchesAny(count.paths, path) {
+				want -= count.by
+			}
 		}
 		hasRunOn := strings.HasSuffix(path, ".remaining_ms") && isNumber && math.Abs(want-number) < runningMsMax
 		// Since v0.2.0, the buyers' revision is blurred. A client that has the old one must take it as newer.

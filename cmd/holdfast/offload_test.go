@@ -65,7 +65,7 @@ func TestOrdersOfAnOffloadedEventStillWork(t *testing.T) {
 	act(sandbox.ActWinDispute)
 
 	offload()
-	s.must("person", "erase", "gig", order)
+	s.must("person", "erase", "gig", order, "--master-keys-file", keys)
 	offload()
 	if list := s.must("order", "list", "gig", "--master-keys-file", keys); strings.Count(list, "Zoë") != 1 {
 		t.Errorf("after one of two buyers was erased:\n%s", list)

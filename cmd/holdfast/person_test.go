@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/email"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
@@ -78,6 +80,12 @@ func TestPersonErase(t *testing.T) {
 		return out
 	}
 
+	s.exits(exitUsage, "person", "erase", "club", ben.Order().String()) // the invoice could not be kept
+	if !known(ben) {
+		t.Error("a buyer was erased without the master keys")
+	}
+	t.Setenv(cli.MasterKeysEnv, keys)
+
 	// As long as one node does not answer, "person erase" must report that the erasure is incomplete.
 	s.cluster.SetKeyStoreDown(1, true)
 	code, text, errs := s.run("person", "erase", "club", ben.Order().String(), "-o", "json")
@@ -135,4 +143,12 @@ func TestPersonErase(t *testing.T) {
 		known(erna) {
 		t.Errorf("all holds: exit %d, %s %s", code, text, errs)
 	}
+	pdf := filepath.Join(t.TempDir(), "invoice.pdf")
+	for _, erased := range []holdfast.HoldID{anna, ben, erna} {
+		s.must("order", "receipts", "club", erased.Order().String(), "--pdf", pdf)
+	}
+	fred := createPerson(t, s, v, 5, "fred@example.org", true).Order().String()
+	s.prints(exitOK, "fred@example.org", "order", "erase-buyer", "club", fred, "--preview")
+	s.must("person", "erase", "club", fred, "--erase-invoices", "--master-keys-file", "")
+	s.exits(exitNotFound, "order", "receipts", "club", fred, "--pdf", pdf)
 }

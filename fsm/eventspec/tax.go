@@ -81,10 +81,16 @@ type Seller struct {
 	// InvoiceDaysDefault.
 	PayTo       string `cbor:"4,keyasint,omitzero"`
 	InvoiceDays uint8  `cbor:"5,keyasint,omitzero"`
+	// InvoiceYears is for how many calendar years after that of its issue an invoice keeps the addressee of an erased buyer; 0
+	// means InvoiceYearsDefault.
+	InvoiceYears uint8 `cbor:"6,keyasint,omitzero"`
 }
 
 // InvoiceDaysDefault is the default of Seller.InvoiceDays.
 const InvoiceDaysDefault = 14
+
+// InvoiceYearsDefault is the default of Seller.InvoiceYears. It errs on the long side, because an erasure cannot be undone.
+const InvoiceYearsDefault = 10
 
 func (s *Seller) validate() error {
 	return cmp.Or(validDetail("seller.name", s.Name), validDetail("seller.address", s.Address),

@@ -193,6 +193,8 @@ const (
 	TierLimit Outcome = 29
 	// DecisionsFull: staff have decided about DecisionsMax groups on this date.
 	DecisionsFull Outcome = 38
+	// AddresseesFull: the event keeps as many invoices of erased buyers as it can.
+	AddresseesFull Outcome = 144
 	// NotesFull: the purchase has had NotesPerPurchaseMax notes.
 	NotesFull Outcome = 250
 	// NoteUnknown: the purchase has never had a note with this number, or its buyer was erased.
@@ -418,7 +420,7 @@ func Outcomes() []Outcome {
 		PaymentInUse, InvoiceRefused, BuyerBanned, MailboxHasEntry, MailboxOverLimit, CardOverLimit, MailboxHasTransfer, DecisionsFull,
 		OrderUnknown, InvoiceNotOpen, PaymentFixed, RefundUnknown, OrderNotPaid, OrderDisputed, DisputesFull,
 		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutEmail, AccountDisconnected, RefundPending, CreditUnavailable,
-		RefundTooLarge, LedgerFull, RefundOwed, NotesFull, NoteUnknown, BuyerStillNeeded, NoFeesToRefund, VoucherRefundIsWhole,
+		RefundTooLarge, LedgerFull, RefundOwed, AddresseesFull, NotesFull, NoteUnknown, BuyerStillNeeded, NoFeesToRefund, VoucherRefundIsWhole,
 		VoucherReserved, VoucherShopStaysOpen, PaymentLinkLimit,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
 		TicketNotValid, TicketUsed, TransferAlreadyPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, ChangeNotAllowed,
@@ -573,8 +575,9 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"the organizer has excluded you from this sale; nothing is charged: if that is a mistake, contact the organizer"},
 	MailboxHasEntry: {"mailbox_has_entry",
 		"this email address, or a variant of it, already has an entry; no other was made: use that entry"},
-	NotesFull:   {"notes_full", "the purchase has had the maximum number of notes, removed ones included; this one was not saved"},
-	NoteUnknown: {"note_unknown", "the purchase has no note with this number; nothing was changed"},
+	AddresseesFull: {"addressees_full", "the event keeps as many invoices of erased buyers as it can; nothing was erased: save them, and ask the operator to erase with --erase-invoices"},
+	NotesFull:      {"notes_full", "the purchase has had the maximum number of notes, removed ones included; this one was not saved"},
+	NoteUnknown:    {"note_unknown", "the purchase has no note with this number; nothing was changed"},
 	BuyerStillNeeded: {"buyer_still_needed",
 		"another date of the show still needs the buyer; nothing was erased: erase them with that date"},
 	DecisionsFull: {"decisions_full",

@@ -146,6 +146,7 @@ const pinnedOutcomes = `
 108 refund_too_large
 109 ledger_full
 156 refund_owed
+144 addressees_full
 250 notes_full
 251 note_unknown
 252 buyer_still_needed

@@ -15,8 +15,8 @@ type DayTotal struct {
 	Currency holdfast.Currency `json:"currency"`
 	Show     string            `json:"show,omitempty"` // only if the totals are split by show
 
-	Orders      int `json:"orders"`
-	Tickets     int `json:"tickets"`      // sold, without add-ons
+	Orders      int `json:"orders"`       // purchases: exchanges, later add-ons and imports are not counted
+	Tickets     int `json:"tickets"`      // sold, without add-ons, exchanges and imports
 	TicketsBack int `json:"tickets_back"` // refunded or never paid, whenever they were sold
 
 	SalesMinor   int64 `json:"sales_minor"`

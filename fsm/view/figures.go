@@ -40,6 +40,8 @@ type Figures struct {
 	Imported Imported `json:"imported,omitzero"`
 	// ImportedOrders counts their orders, also those that have ended.
 	ImportedOrders int `json:"imported_orders,omitempty"`
+	// FurtherOrders counts the orders whose purchase has an earlier one for the same date, such as upgrades.
+	FurtherOrders int `json:"further_orders,omitempty"`
 
 	Timeline       Series `json:"timeline"`  // seats sold over time, from the first order to the last
 	LastHour       Series `json:"last_hour"` // seats sold per minute
@@ -232,10 +234,11 @@ type Tally struct {
 	Figures
 	Seats []Heat // heat map value of each unit
 
-	spec         *eventspec.Spec
-	layout       *eventspec.Layout
-	ticketsTotal int // tickets in all orders, including those not yet added; scales the heat map
-	ticketsSeen  int // tickets in the orders added so far
+	spec             *eventspec.Spec
+	layout           *eventspec.Layout
+	ticketsTotal     int                       // tickets in all orders, including those not yet added; scales the heat map
+	ticketsSeen      int                       // tickets in the orders added so far
+	changedPurchases map[holdfast.OrderID]bool // those seen so far that have several orders
 }
 
 // NewTally returns an empty tally of sales figures for the time nowMs. The states slice has one holdfast.SeatState per
@@ -294,6 +297,7 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 	}
 	t.AddToMethod(method)
 	t.Imported.AddOrder(o)
+	t.countFurtherOrder(o)
 	if o.InvoiceOpen {
 		t.OpenInvoices.Add(o.ID)
 		t.OpenInvoicesMinor += o.Balance.DueMinor
@@ -336,6 +340,18 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 	}
 	if o.State == holdfast.OrderUnpaid {
 		t.Problems.UnpaidOrders.Add(o.ID)
+	}
+}
+
+func (t *Tally) countFurtherOrder(o *holdfast.Order) {
+	switch {
+	case len(o.Links) == 0:
+	case t.changedPurchases[o.PurchaseID()]:
+		t.FurtherOrders++
+	case t.changedPurchases == nil:
+		t.changedPurchases = map[holdfast.OrderID]bool{o.PurchaseID(): true}
+	default:
+		t.changedPurchases[o.PurchaseID()] = true
 	}
 }
 

@@ -463,6 +463,12 @@ var accessTable = map[string]access{
 		signedIn: refused(401),
 		body:     paymentOf,
 	},
+	"POST " + checkout.ForwardingPath + checkout.ActionIsInvoice: {
+		stranger: refused(401),
+		other:    refused(401),
+		signedIn: refused(401),
+		body:     paymentOf,
+	},
 	"POST " + checkout.ForwardingPath + checkout.ActionUnsubscribe: {
 		stranger: refused(401),
 		other:    refused(401),

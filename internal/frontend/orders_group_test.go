@@ -320,7 +320,8 @@ func TestTheTillSellsALargeGroupAndCancelsItsInvoice(t *testing.T) {
 	add.Set("hold", hold)
 	add.Set("count", "1")
 	s.Owner.Form(s.Frontend, basket.String(), till, add).WantText("250")
-	s.Owner.Form(s.Frontend, basket.String(), till+"/complete", url.Values{"hold": {hold}, "by": {"invoice"}, "total": {"287500"}}).Want(303)
+	s.Owner.Form(s.Frontend, basket.String(), till+"/complete", url.Values{"hold": {hold}, "by": {"invoice"}, "name": {"Hill School"},
+		"total": {"287500"}}).Want(303)
 	s.order = s.Show(strings.Replace(hold, "hold_", "ord_", 1))
 	s.wantValid(s.size)
 	webtest.StaffCall(s.FullShop, organizer.CancelInvoice, organizer.InvoiceCancellation{OrderAction: s.action()})

@@ -986,7 +986,7 @@ paths:
     get:
       operationId: getCustomer
       summary: "Show a buyer's purchases in all events, and their consent to marketing"
-      description: "It returns what the buyer of an order has bought from the organization under the same email address, in all events. Roles: owner, box-office, support, auditor. Command: holdfast order customer."
+      description: "It returns what the buyer of an order has bought from the organization under the same email address, in all events, and the tickets that friends have transferred to them. In place of an order, the id of a transfer names its friend, and the hold of a payment link or a bank transfer its customer. FindOrders returns both. Roles: owner, box-office, support, auditor. Command: holdfast order customer."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -1011,12 +1011,24 @@ paths:
     post:
       operationId: eraseBuyer
       summary: "Erase a buyer's personal data permanently, in all of their orders with you"
-      description: "It erases the name, address and answers of an order's buyer, and staff's notes, for good: in this purchase, and wherever the organization has the same address, such as in other orders, waitlists and ballots. Tickets and amounts stay. It is safe to repeat. Roles: owner. Command: holdfast order erase-buyer."
+      description: "It erases a person's name, address and answers, and staff's notes, for good: where the request names them, as in GetCustomer, and wherever the organization has the same address, such as in other orders, waitlists and ballots. Tickets and amounts stay, and invoices keep their addressee for the years of seller.invoice_years. It is safe to repeat. Roles: owner. Command: holdfast order erase-buyer."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Erasure"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/erasure:
+    get:
+      operationId: previewErasure
+      summary: "Show whom an erasure would erase, and what it would affect"
+      description: "It says whom EraseBuyer would erase, and what that would affect. It changes nothing. Roles: owner. Command: holdfast order erase-buyer."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ErasurePreview"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/history:
@@ -1130,7 +1142,7 @@ paths:
     get:
       operationId: exportBuyer
       summary: "Export a buyer's personal data, from all of their orders with you"
-      description: "It answers a buyer's request for a copy of their personal data. It returns what an erasure would erase, with staff's notes. Tickets and amounts are in the orders that it names. Roles: owner. Command: holdfast order export-buyer."
+      description: "It answers a person's request for a copy of their personal data. It returns what an erasure would erase, with staff's notes. Tickets and amounts are in the orders that it names. The person is named as in GetCustomer. Roles: owner. Command: holdfast order export-buyer."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -1168,7 +1180,7 @@ paths:
     get:
       operationId: printOrderReceipts
       summary: "Download the receipts and credit notes of an order as a PDF"
-      description: "It returns the documents of GetReceipts as a PDF. It fails with not_found if there is none. Roles: owner, box-office, support, auditor. Command: holdfast order receipts."
+      description: "It returns the documents of GetReceipts as a PDF. It fails with not_found if there is none, or if the addressee of an invoice is gone. An erased buyer's invoices keep theirs for the years of seller.invoice_years. Roles: owner, box-office, support, auditor. Command: holdfast order receipts."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -1928,8 +1940,8 @@ paths:
   /api/v1/organizer/orders/search:
     post:
       operationId: findOrders
-      summary: "Find a caller's orders in all events, by name, address, code or seat"
-      description: "It searches all events of the organization, the newest first, and forgives mistakes of spelling. A code or a whole address is looked up in an index. For any other text, one request reads about 50,000 orders or 200 events. If events are left, the response has a cursor for them, even without items, as it has after a full page. It uses POST to keep buyers' names out of URLs. Without a text and a state it lists the latest orders first: all of one event, or else 25 of the 40 newest events in memory. Roles: owner, box-office, support, auditor. Command: holdfast order search."
+      summary: "Find a caller's orders in all events, by name, address, code, invoice number or seat"
+      description: "It searches all events of the organization: the one named first, then the coming dates from the next one on, and then the past ones. It finds buyers, friends who hold transferred tickets, addressees of invoices, and open payment links and bank transfers, and forgives mistakes of spelling. It uses POST to keep buyers' names out of URLs. A frontend keeps an index of names in its memory. Until that is complete, as after a start, one request reads about 50,000 orders. If events are left, the response has a cursor for them, even without items, as it has after a full page. Without a text and a state it lists the latest orders first: all of one event, or else 25 of the 40 newest events in memory. Roles: owner, box-office, support, auditor. Command: holdfast order search."
       parameters:
         - {name: cursor, in: query, required: false, schema: {type: string}}
         - {name: limit, in: query, required: false, schema: {type: integer}}
@@ -2328,6 +2340,33 @@ components:
       type: object
       required: [name, role]
       description: APIKeyRequest describes a new API key.
+    AddressRecord:
+      properties:
+        confirmed_at: {type: string, format: date-time, description: when its owner first showed that they read its emails}
+        consent: {$ref: '#/components/schemas/Consent', description: to marketing}
+        withdrawn_at: {type: string, format: date-time, description: when they last asked for no marketing}
+        bounced_at: {type: string, format: date-time}
+        complained_at: {type: string, format: date-time, description: when they reported an email as spam; an erasure keeps only this}
+      type: object
+      description: AddressRecord is what an organization knows of an email address, apart from its orders.
+    AffectedRecord:
+      properties:
+        kind: {type: string, description: as in PersonalRecord}
+        event: {type: string}
+        title: {type: string}
+        date: {type: string, description: its start and place}
+        code: {type: string}
+        name: {type: string}
+        tickets: {type: integer, description: tickets counts the person's valid tickets. They stay valid.}
+        due: {$ref: '#/components/schemas/Money', description: 'due is what the person still has to pay, and owed what they are to get back. Neither changes, but they get no more emails.'}
+        owed: {$ref: '#/components/schemas/Money'}
+        vouchers: {items: {$ref: '#/components/schemas/Money'}, type: array, description: 'vouchers has the balance of each gift voucher that is not used up. They stay valid, but cannot be sent again.'}
+        invoices: {items: {type: string}, type: array, description: invoices has the numbers of invoices and their credit notes. They keep their addressee until the end of kept_until_year.}
+        kept_until_year: {type: integer}
+        effects: {items: {type: string}, type: array, description: 'effects says all this in English sentences, and what else would happen, such as that a payment link is cancelled.'}
+      type: object
+      required: [kind, event, title]
+      description: AffectedRecord is a record of personal data, with what depends on it.
     Alert:
       properties:
         title: {type: string}
@@ -2973,6 +3012,7 @@ components:
       properties:
         name: {type: string}
         email: {type: string}
+        addressee: {type: string, description: of the invoice of the order that the request names}
         email_confirmed_at: {type: string, format: date-time, description: email_confirmed_at is when they first showed that the address is theirs; absent if they have not.}
         email_problem: {type: string, description: '"bounced" if an email to the address has failed within 90 days, or "complained" if it has reported one as spam.'}
         consent: {$ref: '#/components/schemas/Consent', description: consent is the latest to marketing that counts or has counted; absent if none.}
@@ -2980,8 +3020,10 @@ components:
         spent: {items: {$ref: '#/components/schemas/Money'}, type: array, description: 'spent has what their orders have earned after refunds, in each currency. Imported orders have earned nothing.'}
         orders: {items: {$ref: '#/components/schemas/CustomerOrder'}, type: array, description: 'orders has those of the newest events first: at most 1,000, and has_more says whether there are others.'}
         has_more: {type: boolean}
+        purchases: {type: integer, description: to which these orders belong}
+        received: {items: {$ref: '#/components/schemas/CustomerOrder'}, type: array, description: 'received has other buyers'' orders, each with only the tickets that this customer holds, and no amount. It counts towards the limit.'}
       type: object
-      required: [name, email, spent, orders]
+      required: [name, email, spent, orders, purchases]
       description: Customer is a buyer across events.
     CustomerOrder:
       properties:
@@ -2996,8 +3038,11 @@ components:
         attended: {type: integer, description: tickets that were checked in}
         amount: {$ref: '#/components/schemas/Money', description: 'amount is what it has earned after refunds or, if it is imported, what its tickets have cost elsewhere.'}
         imported: {type: boolean}
+        purchase: {type: string, description: the id of its purchase's first order}
+        transferred: {type: integer, description: 'transferred and transferred_attended count those of the valid tickets, and of those checked in, that other people hold.'}
+        transferred_attended: {type: integer}
       type: object
-      required: [event, title, date, order, code, sold_at, status, tickets, attended, amount]
+      required: [event, title, date, order, code, sold_at, status, tickets, attended, amount, purchase]
       description: CustomerOrder is an order of a customer, in short.
     DailySales:
       properties:
@@ -3069,8 +3114,8 @@ components:
         test: {type: boolean, description: of events whose payments are in test mode}
         currency: {type: string, pattern: '^[a-z]{3}$'}
         show: {type: string, description: only if the totals are split by show}
-        orders: {type: integer}
-        tickets: {type: integer, description: 'sold, without add-ons'}
+        orders: {type: integer, description: 'purchases: exchanges, later add-ons and imports are not counted'}
+        tickets: {type: integer, description: 'sold, without add-ons, exchanges and imports'}
         tickets_back: {type: integer, description: 'refunded or never paid, whenever they were sold'}
         sales_minor: {type: integer}
         credits_minor: {type: integer, description: money that went back is negative}
@@ -3258,6 +3303,15 @@ components:
       type: object
       required: [records, events, complete]
       description: Erasure says what was erased.
+    ErasurePreview:
+      properties:
+        name: {type: string, description: or else that of the invoice's addressee}
+        email: {type: string}
+        records: {items: {$ref: '#/components/schemas/AffectedRecord'}, type: array}
+        subscribed: {type: boolean, description: they would leave the mailing list}
+      type: object
+      required: [records]
+      description: ErasurePreview names a person, and has the records that ExportBuyer has.
     Event:
       properties:
         event: {type: string}
@@ -3427,13 +3481,22 @@ components:
       description: Failure is the JSON body of every error response.
     FindRequest:
       properties:
-        query: {type: string, description: 'Parts of a name or an address, a seat such as C12, the code of an order or a ticket, or a payment''s reference.'}
+        query: {type: string, description: 'Parts of a name or an address, a seat such as C12, the code of an order or a ticket, an invoice''s number, or a reference.'}
         state: {type: string, description: 'only orders in this state, as in the search of one event'}
         event: {type: string, description: search only this event}
         show: {type: string, description: search only the dates of the show that has this name}
+        first: {type: string, description: look in this event before the others}
       additionalProperties: false
       type: object
       description: FindRequest needs a query, a state, an event or a show.
+    FoundHolder:
+      properties:
+        transfer: {type: string, description: 'names the friend in place of an order: see GetCustomer'}
+        name: {type: string}
+        email: {type: string}
+      type: object
+      required: [transfer]
+      description: FoundHolder is a friend who has accepted a ticket.
     FoundOrder:
       properties:
         order: {type: string, description: its id}
@@ -3490,6 +3553,8 @@ components:
         similar: {type: boolean, description: the name or address is spelt differently}
         starts_at: {type: string, format: date-time}
         time_zone: {type: string}
+        holders: {items: {$ref: '#/components/schemas/FoundHolder'}, type: array, description: holders has the friends who hold tickets of the order and match the search. by_holder is true if the buyer does not.}
+        by_holder: {type: boolean}
       type: object
       required: [order, code, event, event_name, event_title, sold_at, status, state, disputed, tickets_valid, seats, amount, total_minor, kept_minor, paid_minor, credit_minor, due_minor, exchanged_minor, refunded_minor, refund_pending_minor, refund_due_minor, refund_failed_minor, charged_back_minor, buyer, kind, paid_by, captured_minor, payments, refunds, tickets, ledger, shard, index]
       description: FoundOrder is an order with its event.
@@ -3498,11 +3563,26 @@ components:
         items: {items: {$ref: '#/components/schemas/FoundOrder'}, type: array}
         truncated: {type: boolean, description: 'the limit has left out similar orders, which no later page has'}
         unfinished: {items: {type: string}, type: array, description: 'unfinished names the events that were not searched to their end, because time ran out or their shard is down.'}
+        open_payments: {items: {$ref: '#/components/schemas/FoundPayment'}, type: array, description: 'open_payments has the payment links and bank transfers that match and have no order yet, up to the limit. Only the first page has them, for roles that may list them, and not in a search by state.'}
         has_more: {type: boolean}
         next_cursor: {type: string, description: the cursor of the next request}
       type: object
       required: [items, has_more]
       description: FoundOrders has the orders that match as they are written, and then the similar ones.
+    FoundPayment:
+      properties:
+        kind: {type: string, description: payment_link or bank_transfer}
+        hold: {type: string, description: 'names the customer in place of an order: see GetCustomer'}
+        event_name: {type: string}
+        event_title: {type: string}
+        reference: {type: string}
+        name: {type: string, description: 'of the customer, or else of the invoice''s addressee'}
+        email: {type: string}
+        amount: {$ref: '#/components/schemas/Money'}
+        similar: {type: boolean}
+      type: object
+      required: [kind, hold, event_name, event_title, amount]
+      description: FoundPayment is a payment link or a bank transfer that waits for its money.
     Group:
       properties:
         name: {type: string}
@@ -4212,6 +4292,7 @@ components:
         status: {type: string}
         currency: {type: string, pattern: '^[a-z]{3}$'}
         orders: {type: integer}
+        purchases: {type: integer, description: 'as orders, but a purchase with exchanges or later add-ons counts once'}
         available: {type: integer, description: without those on hold}
         on_hold: {type: integer, description: unsold tickets that allocations keep off sale; "held" counts those in baskets}
         blocked: {type: integer}
@@ -4227,6 +4308,7 @@ components:
         open_invoices_minor: {type: integer}
         imported: {$ref: '#/components/schemas/Imported', description: 'imported is what other sellers have sold. The groups count its tickets, and none of its money.'}
         imported_orders: {type: integer, description: 'imported_orders counts their orders, also those that have ended.'}
+        further_orders: {type: integer, description: 'further_orders counts the orders whose purchase has an earlier one for the same date, such as upgrades.'}
         timeline: {$ref: '#/components/schemas/Series', description: 'seats sold over time, from the first order to the last'}
         last_hour: {$ref: '#/components/schemas/Series', description: seats sold per minute}
         sold_last_minute: {type: integer}
@@ -4243,7 +4325,7 @@ components:
         drop_out_reasons: {items: {$ref: '#/components/schemas/Count'}, type: array, description: 'why people did not buy, most frequent reason first'}
         alerts: {items: {$ref: '#/components/schemas/Alert'}, type: array}
       type: object
-      required: [title, revision, index, status, currency, orders, available, on_hold, blocked, at_ms, total, tiers, open_invoices, open_invoices_minor, timeline, last_hour, sold_last_minute, balance, problems, drop_outs, holds_paying, breakdowns, sections, funnel, drop_out_reasons, alerts]
+      required: [title, revision, index, status, currency, orders, purchases, available, on_hold, blocked, at_ms, total, tiers, open_invoices, open_invoices_minor, timeline, last_hour, sold_last_minute, balance, problems, drop_outs, holds_paying, breakdowns, sections, funnel, drop_out_reasons, alerts]
       description: Overview is the summary of a sale that the dashboard and the "event watch" command show.
     Pacing:
       properties:
@@ -4258,6 +4340,14 @@ components:
       type: object
       required: [limited_by, target_per_s, hold_p90_ms, show_up, units_per_hold, pays, session_mean_ms]
       description: Pacing shows the figures from which the cluster decides how fast to admit visitors from the waiting room.
+    Payer:
+      properties:
+        booked_on: {type: string}
+        name: {type: string}
+        iban: {type: string}
+      type: object
+      required: [booked_on, iban]
+      description: Payer is the other party of a bank entry that was booked on a purchase.
     PaymentAccount:
       properties:
         account: {type: string, description: 'the provider''s id, such as acct_1abc'}
@@ -4366,7 +4456,8 @@ components:
       description: Percentiles are the p50 and p99 of a latency.
     PersonalData:
       properties:
-        items: {items: {$ref: '#/components/schemas/PersonalRecord'}, type: array}
+        items: {items: {$ref: '#/components/schemas/PersonalRecord'}, type: array, description: the one that the request names comes first}
+        address: {$ref: '#/components/schemas/AddressRecord', description: 'address is what is recorded about their email address, if anything.'}
       type: object
       required: [items]
       description: PersonalData is what an organization stores about one person.
@@ -4384,6 +4475,8 @@ components:
         notes: {items: {$ref: '#/components/schemas/Note'}, type: array}
         campaign: {type: string, description: the UTM parameters of the link by which they came}
         consent: {$ref: '#/components/schemas/Consent', description: to marketing}
+        payers: {items: {$ref: '#/components/schemas/Payer'}, type: array, description: from bank statements}
+        kept_until_year: {type: integer, description: kept_until_year is set if the buyer is erased. The name or the billing details are then what their invoices keep until that year ends.}
       type: object
       required: [kind, event]
       description: PersonalRecord is what a person has entered in one place, and what staff have noted there.

@@ -85,7 +85,8 @@ func TestAnExchangedTicketIsInTheBooksOnce(t *testing.T) {
 			want(200, "The order was changed", "Großmann", "Replaced by")
 	}
 	exchanged := support.get(order).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)/change"`)
-	support.post(gala+"/orders", "query", "grossmann").want(200, exchanged, "(another date)").lacks(order)
+	support.post(gala+"/orders", "query", "grossmann").want(200, order, "(another date)").lacks(exchanged)
+	support.post("/dashboard/events/"+secondDate+"/orders", "query", "grossmann").want(200, exchanged, "(another date)").lacks(order)
 	auditor.get(receipts).want(200, before, "E1-000002,credit_note,exchange,E1-000001", "-25.00", "E2-000001,receipt")
 
 	date, err := s.client.Event(s.Context(), holdfast.EventRef{Name: secondDate})

@@ -132,7 +132,7 @@ func TestInvoiceIsPaidOrCancelled(t *testing.T) {
 	b := s.as(holdfast.RoleBoxOffice)
 	invoice := func(seat string) string {
 		hold := b.post(gala+"/sell", "seat", seat).find(holdField)
-		return gala + "/orders/" + b.post(gala+"/sell/complete", "hold", hold, "by", "invoice", "total", "2500").
+		return gala + "/orders/" + b.post(gala+"/sell/complete", "hold", hold, "by", "invoice", "total", "2500", "name", "Ida").
 			find(`/orders/(ord_\w+)/tickets.pdf`)
 	}
 	paid := invoice("0")
@@ -179,7 +179,7 @@ func TestPayoutsCountUnderTheirOwnMethod(t *testing.T) {
 	b := s.as(holdfast.RoleBoxOffice)
 	sell := func(by, total string, seats ...string) string {
 		hold := b.post(gala+"/sell", seats...).find(holdField)
-		return gala + "/orders/" + b.post(gala+"/sell/complete", "hold", hold, "by", by, "total", total).
+		return gala + "/orders/" + b.post(gala+"/sell/complete", "hold", hold, "by", by, "total", total, "name", "Ida").
 			find(`/orders/(ord_\w+)/tickets.pdf`)
 	}
 	cash := sell("cash", "2500", "seat", "0")
@@ -216,7 +216,7 @@ func TestAConfirmationBooksOnlyTheMoneyThatItsPageShowed(t *testing.T) {
 	b := s.as(holdfast.RoleBoxOffice)
 	hold := b.post(gala+"/sell", "seat", "0").find(holdField)
 	b.post(gala+"/sell", "hold", hold, "seat", "1").want(200, `id="total">€50.00`)
-	order := gala + "/orders/" + b.post(gala+"/sell/complete", "hold", hold, "by", "invoice", "total", "5000").
+	order := gala + "/orders/" + b.post(gala+"/sell/complete", "hold", hold, "by", "invoice", "total", "5000", "name", "Ida").
 		find(`/orders/(ord_\w+)/tickets.pdf`)
 
 	b.get(order).want(200, `name="due" value="5000"`)

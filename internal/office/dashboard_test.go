@@ -99,6 +99,7 @@ var allowed = map[string]string{
 	"POST /orders/{order}/retry-refund":    "owner support",
 	"POST /orders/{order}/pay-out":         "owner box-office support",
 	"POST /orders/{order}/correct-payment": "owner box-office",
+	"GET /orders/{order}/personal-data":    "owner",
 	"POST /orders/{order}/erase":           "owner",
 	"GET /import":                          "owner",
 	"GET /turnstiles":                      "owner",

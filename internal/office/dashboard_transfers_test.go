@@ -24,7 +24,7 @@ func TestSupportSeesWhoHoldsATicketAndRecallsIt(t *testing.T) {
 
 	order := gala + "/orders/" + id.String()
 	b := s.as(holdfast.RoleSupport)
-	b.get(order).want(200, "Transferred to Bob Baum", "/recall")
+	b.get(order).want(200, "Transferred to", ">Bob Baum</a>", "/recall")
 	b.get("/dashboard/api/events/gala/orders/"+id.String()).want(200, "holder_email", "bob@example.org")
 	s.as(holdfast.RoleAuditor).get(order).want(200, "Bob Baum").lacks("/recall")
 	b.post(order+"/recall", "ticket", "3").want(200, "has the tickets 1 to 2")

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/store/customer"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
@@ -31,6 +32,7 @@ func (a *app) personCommand() *cobra.Command {
 // eraseFlags select whose data to erase. Exactly one of email, abandoned, all or a list of orders must be given.
 type eraseFlags struct {
 	mail, abandoned, all, yes    bool
+	invoices                     bool // erase their addressees too
 	organization, masterKeysFile string
 }
 
@@ -43,12 +45,15 @@ func (a *app) personErase() *cobra.Command {
 unreadable in logs, snapshots and backups too. Orders, seats and payments do not change. An ORDER stands for its whole
 purchase, with staff's notes. --all keeps a buyer with a ticket for a later or upcoming date, until that date is erased.
 
+Invoices keep their addressee for the years of seller.invoice_years, under a key of their own. That needs the master
+keys for every buyer who has paid. --erase-invoices erases without them, and the invoices are then lost.
+
 With --email and without EVENT, it erases the address in all events: in orders, tickets that were transferred to it, open
 holds, waitlists and ballots. Of the offloaded events, it opens only those that have the address.
 
 Exit code 3: not all nodes have confirmed yet; the output names them. They receive the erasure from the other nodes when
 they are back. Run the same command again to check.`,
-		Example: `  holdfast person erase concert ord_0000018b0a5e4f1c9d2a6b3c8e7f0011
+		Example: `  holdfast person erase concert ord_0000018b0a5e4f1c9d2a6b3c8e7f0011 --master-keys-file keys
   echo anna@example.org | holdfast person erase concert --email --master-keys-file keys
   echo anna@example.org | holdfast person erase --email --organization acme --master-keys-file keys
   holdfast person erase concert --abandoned`,
@@ -83,8 +88,9 @@ they are back. Run the same command again to check.`,
 	c.Flags().BoolVar(&f.abandoned, "abandoned", false, "everyone who entered an address and did not buy")
 	c.Flags().BoolVar(&f.all, "all", false, "everyone who bought or began to buy: for an event that is over")
 	c.Flags().BoolVar(&f.yes, "yes", false, "with --all: even if the event is not over")
+	c.Flags().BoolVar(&f.invoices, "erase-invoices", false, "do not keep the addressees of invoices")
 	c.Flags().StringVar(&f.masterKeysFile, "master-keys-file", os.Getenv(cli.MasterKeysEnv),
-		"file with the master keys, for --email; also from "+cli.MasterKeysEnv)
+		"file with the master keys, for --email and invoices; also from "+cli.MasterKeysEnv)
 	return c
 }
 
@@ -100,6 +106,22 @@ func (f eraseFlags) readAddress(cmd *cobra.Command, c *client.Client) (*person.V
 	}
 	mail, err := email.Parse(line)
 	return person.NewVault(masters, person.StoreOf(c)), mail, err
+}
+
+// keepInvoices must succeed before any of the records is erased.
+func (f eraseFlags) keepInvoices(ctx context.Context, c *client.Client, found person.Records) error {
+	if f.invoices {
+		return nil
+	}
+	invoices := person.Invoices{Client: c}
+	if f.masterKeysFile != "" {
+		masters, err := person.ReadMasterKeys(f.masterKeysFile)
+		if err != nil {
+			return err
+		}
+		invoices.Vault = person.NewVault(masters, person.StoreOf(c))
+	}
+	return invoices.Keep(ctx, found)
 }
 
 // eraseEverywhere erases an address in all events.
@@ -118,8 +140,28 @@ func (a *app) eraseEverywhere(cmd *cobra.Command, f eraseFlags) error {
 			return err
 		}
 		a.Progress("erasing the name and the address in %d events", len(found.Events()))
+		if err := eraseCustomerRecords(ctx, c, vault, mail, f.organization); err != nil {
+			return err
+		}
 		return a.erase(ctx, c, f, found)
 	})(cmd, nil)
+}
+
+// eraseCustomerRecords erases the consent and the bounces of an address in an organization, or in all if that is empty.
+func eraseCustomerRecords(ctx context.Context, c *client.Client, vault *person.Vault, mail email.Address, organization string) (err error) {
+	organizations := []string{organization}
+	if organization == "" {
+		if organizations, err = person.Sellers(ctx, c); err != nil {
+			return err
+		}
+	}
+	records := customer.Store{Client: c}.ForStaff("")
+	for _, name := range organizations {
+		if _, err := records.Erase(ctx, name, vault.EmailHash(name, mail)); err != nil { // a node that is down learns it later
+			return err
+		}
+	}
+	return nil
 }
 
 // eraseEveryone erases all personal data of an event, except the buyers whom the shard keeps for another date.
@@ -140,6 +182,9 @@ func (a *app) eraseEveryone(cmd *cobra.Command, c *client.Client, f eraseFlags, 
 	}
 
 	a.Progress("erasing %s", what)
+	if err := f.keepInvoices(ctx, c, all.Records); err != nil {
+		return err
+	}
 	deleted, failure := all.DeleteUnneeded(ctx, c)
 	if !all.IsComplete || failure != nil {
 		cmd.PrintErrln("Not everyone could be erased in one call: run the command again.")
@@ -209,6 +254,9 @@ func (f eraseFlags) find(
 // erase erases the buyers' personal data for the given holds. It first destroys the encryption keys on all nodes, which
 // makes the data unreadable, and then deletes the encrypted data and the hash of the address.
 func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found person.Records) error {
+	if err := f.keepInvoices(ctx, c, found); err != nil {
+		return err
+	}
 	out, err := destroyKeys(ctx, c, found)
 	if err != nil {
 		return err

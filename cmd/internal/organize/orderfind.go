@@ -209,11 +209,26 @@ func drawDailySales(w io.Writer, o organizer.DailySales) {
 func drawFoundOrders(w io.Writer, o organizer.FoundOrders) {
 	console.Row(w, "EVENT", "CODE", "STATE", "AMOUNT", "SEATS", "NAME", "EMAIL")
 	for _, item := range o.Items {
-		if item.Similar {
+		if item.Name == "" && item.Billing != nil {
+			item.Name = item.Billing.Name
+		}
+		if item.Similar && !item.ByHolder {
 			item.Name = "~" + item.Name
 		}
 		console.Row(w, item.EventName, item.Code, item.Status, console.Money(item.Amount), console.SeatList(item.Seats),
 			item.Name, item.Email)
+		for _, friend := range item.Holders {
+			if item.Similar {
+				friend.Name = "~" + friend.Name
+			}
+			console.Row(w, item.EventName, friend.Transfer, "transferred", "", "", friend.Name, friend.Email)
+		}
+	}
+	for _, p := range o.OpenPayments {
+		if p.Similar {
+			p.Name = "~" + p.Name
+		}
+		console.Row(w, p.EventName, p.Hold, p.Kind, console.Money(p.Amount), "", p.Name, p.Email)
 	}
 	if o.Truncated {
 		console.Row(w, "More orders are similar: narrow the search, or raise --limit.")

@@ -76,6 +76,7 @@ var handwritten = map[string]func(*cli.App) *command{
 	"event watch":        eventWatch,
 	"import undo":        importUndo,
 	"order change":       orderChange,
+	"order erase-buyer":  orderEraseBuyer,
 	"order find":         orderFind,
 	"order import":       orderImport,
 	"turnstile export":   turnstileExport,

@@ -224,7 +224,7 @@ func (r *Receipts) readDocuments(ctx context.Context, reason holdfast.Notificati
 	data.documents = map[holdfast.OrderID][]holdfast.Receipt{}
 	for _, summary := range data.purchase.Summaries {
 		order := summary.Order
-		attaches := slices.Contains(reasonsWithInvoice, reason) && receipt.IsInvoice(order.SaleKind, to)
+		attaches := slices.Contains(reasonsWithInvoice, reason) && person.IsInvoice(order.SaleKind, to)
 		if !attaches && !order.InvoiceOpen { // every email that shows the purchase says what is due
 			continue
 		}

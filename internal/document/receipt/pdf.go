@@ -23,7 +23,7 @@ type File struct {
 }
 
 // PDF returns the documents of an order, each from a new A4 page. If number is not empty, the file has only that
-// document. buyer is the addressee of an invoice, and may be zero. The same arguments give the same bytes. Without any
+// document. buyer is from person.Invoices.Addressee. The same arguments give the same bytes. Without any
 // document, the error is of the code not_found.
 func PDF(all []holdfast.Receipt, number string, buyer person.Person, l *locale.Locale) (File, error) {
 	all = slices.DeleteFunc(slices.Clone(all), func(r holdfast.Receipt) bool {
@@ -32,7 +32,7 @@ func PDF(all []holdfast.Receipt, number string, buyer person.Person, l *locale.L
 	if len(all) == 0 {
 		return File{}, apierror.NotFound("receipt")
 	}
-	s := sheet{Document: pdf.New(pdf.PageWidth, pdf.PageHeight), l: l, isInvoice: IsInvoice(all[0].SaleKind, buyer)}
+	s := sheet{Document: pdf.New(pdf.PageWidth, pdf.PageHeight), l: l, isInvoice: person.IsInvoice(all[0].SaleKind, buyer)}
 	if s.isInvoice {
 		s.to = cmp.Or(buyer.Billing, person.Billing{Name: buyer.Name})
 	}

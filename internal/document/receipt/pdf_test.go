@@ -98,9 +98,9 @@ func TestTheWordsOfDocuments(t *testing.T) {
 	withoutBank := r
 	withoutBank.PayTo = ""
 	for want, got := range map[string]any{
-		"Invoice 1":        Heading(holdfast.LedgerSale, "1", IsInvoice(holdfast.SoldByInvoice, person.Person{}), en),
-		"Invoice 2":        Heading(holdfast.LedgerSale, "2", IsInvoice(holdfast.SoldByPayment, buyer), en),
-		"Receipt 3":        Heading(holdfast.LedgerSale, "3", IsInvoice(holdfast.SoldForCash, person.Person{Name: "Ann"}), en),
+		"Invoice 1":        Heading(holdfast.LedgerSale, "1", person.IsInvoice(holdfast.SoldByInvoice, person.Person{}), en),
+		"Invoice 2":        Heading(holdfast.LedgerSale, "2", person.IsInvoice(holdfast.SoldByPayment, buyer), en),
+		"Receipt 3":        Heading(holdfast.LedgerSale, "3", person.IsInvoice(holdfast.SoldForCash, person.Person{Name: "Ann"}), en),
 		"Credit note 4":    Heading(holdfast.LedgerRefund, "4", true, en),
 		"Already refunded": LineText(holdfast.LedgerRefund, credit(1), en),
 		"Price reduction":  LineText(holdfast.LedgerRefund, credit(-1), en),

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
-	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
 // Heading returns what the document of a kind of ledger entry is called, with its number. isInvoice is that of its order.
@@ -23,11 +22,6 @@ func Heading(kind holdfast.LedgerEntryKind, number string, isInvoice bool, l *lo
 		return l.Text("Invoice {number}", "number", number)
 	}
 	return l.Text("Receipt {number}", "number", number)
-}
-
-// IsInvoice reports whether the receipt of a sale is called an invoice.
-func IsInvoice(by holdfast.SaleKind, buyer person.Person) bool {
-	return by == holdfast.SoldByInvoice || buyer.Billing != person.Billing{}
 }
 
 // DueAt returns when an invoice is due, in the venue's time zone. r.Due must be set.

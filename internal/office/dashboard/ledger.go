@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
 // This file has the accountant's page: the ledger of a year, month by month.
@@ -177,5 +178,5 @@ func (d *Dashboard) downloadLedger(req *request) error {
 
 // ReceiptName returns what the document of a ledger entry is called, with its number.
 func (o orderView) ReceiptName(entry holdfast.LedgerEntry) string {
-	return receipt.Heading(entry.Kind, entry.Receipt, receipt.IsInvoice(o.SaleKind, o.Person), locale.English)
+	return receipt.Heading(entry.Kind, entry.Receipt, person.IsInvoice(o.SaleKind, cmp.Or(o.Person, o.Kept.Person)), locale.English)
 }

@@ -2,7 +2,6 @@ package dashboard
 
 import (
 	"cmp"
-	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -187,15 +186,6 @@ func changeBuyer(req *request, id holdfast.OrderID) (string, error) {
 		return "Saved. The order has no email address, so no email was sent.", err
 	}
 	return "The email is on its way.", err
-}
-
-func eraseBuyer(req *request, id holdfast.OrderID) (string, error) {
-	if req.PostFormValue("sure") == "" {
-		return "", apierror.Invalid("sure", "tick the box to confirm; nothing was erased")
-	}
-	erased, err := organizer.EraseBuyer.Call(req.Context(), req.caller(),
-		organizer.OrderRef{Event: req.Event.Name, Order: id.String()})
-	return fmt.Sprintf("The buyer's personal data was erased. Records: %d. Events: %d.", erased.Records, erased.Events), err
 }
 
 // PaymentMethods returns the names of what has paid for the order.

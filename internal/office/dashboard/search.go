@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -23,6 +24,7 @@ type searchPage struct {
 	States        []string
 	Organizations []string // in which the person may read orders
 	IsLatest      bool     // nothing was searched for
+	IsEverywhere  bool     // all events were searched, although one is open
 }
 
 // ordersPage searches the orders of the request's event, or else those of all events of an organization.
@@ -30,12 +32,22 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 	page := searchPage{States: organizer.OrderStates, FindRequest: organizer.FindRequest{Query: req.PostFormValue("query"),
 		State: req.FormValue("state"), Cursor: req.PostFormValue("cursor"), Limit: listedOrdersMax}}
 	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(operation.FileTimeMax))
-	if req.Event != nil {
+	page.IsEverywhere = req.PostFormValue("everywhere") != ""
+	if text := req.PostFormValue("find"); text != "" { // from the top bar
+		page.Query = text
+		page.IsEverywhere = true
+	}
+	hasText := strings.TrimSpace(page.Query) != ""
+	page.IsEverywhere = page.IsEverywhere && hasText
+	switch {
+	case req.Event == nil:
+	case page.IsEverywhere:
+		page.First = req.Event.Name
+	case req.IsShow() && hasText: // a caller may be wrong about the date
+		page.First = req.Event.Name
+		page.Show = req.Event.Spec.ShowName()
+	default:
 		page.Event = req.Event.Name
-		if req.IsShow() && strings.TrimSpace(page.Query) != "" { // a caller may be wrong about the date
-			page.Event = ""
-			page.Show = req.Event.Spec.ShowName()
-		}
 	}
 	for _, u := range req.users {
 		if req.Event != nil || !slices.Contains(orderReaders, u.Role) {
@@ -82,6 +94,22 @@ func (req *request) ReadsOrders() bool {
 		}
 	}
 	return false
+}
+
+// SearchPath returns where the search of the top bar posts to. Below an event, it looks there first.
+func (req *request) SearchPath() string {
+	if req.Event != nil && req.MayReadOrders() {
+		return req.Base() + "/orders"
+	}
+	return "/dashboard/orders"
+}
+
+// BuyerOf returns the name under which an order is listed.
+func (searchPage) BuyerOf(o organizer.FoundOrder) string {
+	if o.Name == "" && o.Billing != nil {
+		return o.Billing.Name
+	}
+	return cmp.Or(o.Name, "No name")
 }
 
 // IsFull reports whether the page has as many orders as it can have.

@@ -445,6 +445,9 @@ func (d *Dashboard) completeSale(req *request) error {
 	if sale.By == byPaymentLink {
 		return req.sendLinkOfBasket(&sale)
 	}
+	if sale.By == holdfast.SoldByInvoice.String() && strings.TrimSpace(sale.Name+sale.Billing.Name) == "" {
+		return req.renderSell(apierror.Invalid("name", "an invoice needs a name, or billing details; nothing was sold"))
+	}
 	if !sale.SkipQuestions {
 		sale.Answers = map[string][]string{}
 		for _, q := range req.Questions(h) {

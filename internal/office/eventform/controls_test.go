@@ -138,6 +138,7 @@ var controls = map[string]map[string]control{
 		"VAT or tax number":           of("seller.tax_id", plain("00{n}")),
 		"Bank details for invoices":   words("seller.pay_to"),
 		"Payment terms (days)":        count("seller.invoice_days", 30),
+		"Keep invoices for (years)":   count("seller.invoice_years", 8),
 		"Currency":                    {path: "currency", values: []value{typed("USD", "usd"), typed("GBP", "gbp")}},
 		"Account":                     of("checkout.account", typed("First", "acct_one"), typed("Second", "acct_two")),
 		"Mode": of("checkout.mode",

@@ -228,6 +228,7 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 				{key: "seller.tax_id", label: "VAT or tax number"},
 				{key: "seller.pay_to", label: "Bank details for invoices"},
 				{key: "seller.invoice_days", label: "Payment terms (days)", kind: number},
+				{key: "seller.invoice_years", label: "Keep invoices for (years)", kind: number},
 			},
 		},
 		{title: "Payment", fields: []field{

@@ -2,10 +2,7 @@ package operation
 
 import (
 	"cmp"
-	"context"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -15,12 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
-// This file stores, corrects and erases the buyer of a purchase.
+// This file stores and corrects the buyer of a purchase.
 
-func init() {
-	handleChange(organizer.ChangeBuyer, changeBuyer, showOrder)
-	handle(organizer.EraseBuyer, eraseBuyer)
-}
+func init() { handleChange(organizer.ChangeBuyer, changeBuyer, showOrder) }
 
 var errNoVault = invalidOrder("master-keys-file", "names, addresses and answers need the master keys; nothing was changed")
 
@@ -136,62 +130,4 @@ func (c *Call) correctBuyer(o *report.Order, correction person.Person) error {
 	}
 	// Skip a needless write. Each write creates a new encryption key, and the number of keys per purchase is limited.
 	return c.send(&command.EmailOrder{Order: o.ID, EmailHash: emailHash})
-}
-
-// eraseTimeout is how long an erasure waits for a node that is down.
-const eraseTimeout = 5 * time.Second
-
-// recordsOfBuyer returns the record of an order's buyer, and the organization's other records with the same address.
-func (c *Call) recordsOfBuyer(order string) (named person.Record, others person.Records, _ error) {
-	o, err := c.Order(order)
-	if err != nil {
-		return named, nil, err
-	}
-	if c.Vault == nil {
-		return named, nil, errNoVault
-	}
-	named = person.BuyerOf(&o.Order)
-	if !o.Person.Email.IsZero() {
-		others, err = c.Vault.FindEverywhere(c, c.DataClient, o.Person.Email, c.Event.Spec.Organization)
-	}
-	return named, slices.DeleteFunc(others, func(r person.Record) bool { return r == named }), err
-}
-
-// eraseBuyer erases the named purchase last, so that a retry still finds the address in it.
-func eraseBuyer(c *Call, in *organizer.OrderRef) (out organizer.Erasure, _ error) {
-	named, others, err := c.recordsOfBuyer(in.Order)
-	if err != nil {
-		return out, err
-	}
-	all := append(person.Records{named}, others...)
-	out = organizer.Erasure{Events: len(all.Events()), Complete: true}
-	for _, records := range []person.Records{others, {named}} {
-		isComplete, err := c.erase(records)
-		if err != nil {
-			return out, err
-		}
-		out.Records += len(records)
-		out.Complete = out.Complete && isComplete
-	}
-	return out, nil
-}
-
-// erase destroys the keys of some records, and then their ciphertexts. It reports whether all nodes have confirmed.
-func (c *Call) erase(records person.Records) (isComplete bool, _ error) {
-	isComplete = true
-	for some := range slices.Chunk(records, person.ErasuresPerCallMax) {
-		ctx, cancel := context.WithTimeout(c, eraseTimeout)
-		erasure, err := person.StoreOf(c.DataClient).ErasePersons(ctx, some.Holds())
-		cancel()
-		if err = cmp.Or(err, erasure.CheckQuorum()); err != nil {
-			return false, err
-		}
-		isComplete = isComplete && erasure.Complete()
-	}
-	for _, r := range records {
-		if err := person.StoreOf(c.Client).ErasePerson(c, holdfast.EventRef{ID: r.Event}, r.Hold); err != nil {
-			return false, err
-		}
-	}
-	return isComplete, nil
 }

@@ -83,8 +83,9 @@ func (s *Service) connectAs(user holdfast.User) (*conn.Conn, error) {
 	return conn.Of(s.DataClient).As(token)
 }
 
-// Close closes the clients of users. Call it after the last operation has ended.
+// Close ends the work on the search indexes, and closes the clients of users. Call it after the last operation has ended.
 func (s *Service) Close() {
+	s.indexes.Close()
 	s.clients.mu.Lock()
 	defer s.clients.mu.Unlock()
 	for _, c := range s.clients.byUser {

@@ -62,11 +62,15 @@ func recordedConsent(r *customer.Record) *organizer.Consent {
 }
 
 func withdrawConsent(c *Call, in *organizer.OrderRef) (none organizer.Customer, _ error) {
-	o, err := c.Order(in.Order)
+	p, err := c.personNamed(in.Order)
 	if err != nil {
 		return none, err
 	}
-	if err := c.customers().Withdraw(c, c.Event.Spec.Organization, o.EmailHash); err != nil {
+	address := c.addressOf(&p)
+	if p.order != nil { // it has the hash even if the buyer's key is lost
+		address = cmp.Or(address, p.order.EmailHash)
+	}
+	if err := c.customers().Withdraw(c, c.Event.Spec.Organization, address); err != nil {
 		return none, err
 	}
 	return getCustomer(c, in)

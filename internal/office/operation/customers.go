@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
-// This file shows a buyer across events: the orders of an organization that have one email address.
+// This file shows a customer across events: the orders of an organization that have one email address, and the tickets that it holds.
 
 func init() { handle(organizer.GetCustomer, getCustomer) }
 
@@ -26,37 +26,43 @@ const (
 )
 
 func getCustomer(c *Call, in *organizer.OrderRef) (out organizer.Customer, _ error) {
-	named, err := c.Order(in.Order)
+	named, err := c.personNamed(in.Order)
 	if err != nil {
 		return out, err
 	}
-	if c.Vault == nil {
-		return out, errNoVault
-	}
-	out = organizer.Customer{Name: named.Person.Name, Email: named.Person.Email.String(), Spent: []holdfast.Money{}}
-	if named.Person.Email.IsZero() {
-		addToCustomer(&out, c.Event, &named)
+	out = organizer.Customer{Name: named.Name, Email: named.Email.String(), Addressee: named.Billing.Name,
+		Spent: []holdfast.Money{}, Orders: []organizer.CustomerOrder{}}
+	if named.Email.IsZero() {
+		if named.order != nil {
+			addToCustomer(&out, c.Event, named.order)
+		}
 		return out, nil
 	}
 	if err := c.addRecordTo(&out, named.Person); err != nil {
 		return out, err
 	}
-	events, err := c.Vault.EventsOf(c, c.DataClient, named.Person.Email, query.EventsRequest{Organization: c.Event.Spec.Organization})
+	events, err := c.Vault.EventsOf(c, c.DataClient, named.Email, query.EventsRequest{Organization: c.Event.Spec.Organization})
 	if err != nil {
 		return out, err
 	}
 	for some := range slices.Chunk(events, customerEventsAtOnce) {
 		found := make([]customerEvent, len(some))
-		err := parallel.Each(len(some), func(i int) error { return found[i].read(c, some[i].Ref(), named.Person.Email) })
+		err := parallel.Each(len(some), func(i int) error { return found[i].read(c, some[i].Ref(), named.Email) })
 		if err != nil {
 			return out, err
 		}
 		for i := range found {
 			for _, o := range found[i].orders {
-				if out.HasMore = len(out.Orders) == customerOrdersMax; out.HasMore {
+				if out.HasMore = len(out.Orders)+len(out.Received) == customerOrdersMax; out.HasMore {
 					return out, nil
 				}
 				addToCustomer(&out, &found[i].event, &o)
+			}
+			for _, o := range found[i].received {
+				if out.HasMore = len(out.Orders)+len(out.Received) == customerOrdersMax; out.HasMore {
+					return out, nil
+				}
+				out.Received = append(out.Received, receivedLine(&found[i].event, &o))
 			}
 		}
 	}
@@ -65,13 +71,15 @@ func getCustomer(c *Call, in *organizer.OrderRef) (out organizer.Customer, _ err
 
 // customerEvent is an event with a customer's orders in it.
 type customerEvent struct {
-	event  view.Event
-	orders []report.Order
+	event    view.Event
+	orders   []report.Order
+	received []holdfast.Order // other buyers' orders, with only the customer's transfers
 }
 
 // read stops after one order more than customerOrdersMax. It leaves out orders whose buyer is erased.
 func (e *customerEvent) read(c *Call, ref holdfast.EventRef, address email.Address) error {
-	for o, err := range c.DataClient.OrdersOf(c, ref, c.Vault.EmailHash(c.Event.Spec.Organization, address)) {
+	hash := c.Vault.EmailHash(c.Event.Spec.Organization, address)
+	for o, err := range c.DataClient.OrdersOf(c, ref, hash) {
 		if err != nil {
 			return err
 		}
@@ -85,6 +93,17 @@ func (e *customerEvent) read(c *Call, ref holdfast.EventRef, address email.Addre
 			return err
 		},
 		func() error {
+			for o, err := range c.DataClient.OrdersHeldBy(c, ref, hash) {
+				if err != nil || len(e.received) > customerOrdersMax {
+					return err
+				}
+				if o.EmailHash != hash {
+					e.received = append(e.received, o)
+				}
+			}
+			return nil
+		},
+		func() error {
 			return parallel.Each(len(e.orders), func(i int) (err error) {
 				o := &e.orders[i]
 				o.Person, _, err = c.Vault.Lookup(c, person.StoreOf(c.DataClient), ref, o.ID.Hold())
@@ -95,10 +114,40 @@ func (e *customerEvent) read(c *Call, ref holdfast.EventRef, address email.Addre
 	return err
 }
 
-func addToCustomer(customer *organizer.Customer, e *view.Event, o *report.Order) {
-	line := organizer.CustomerOrder{Event: e.Name, Title: eventinfo.Title(&e.Spec), Date: eventinfo.WhenAndWhere(&e.Spec, locale.English),
+// customerLine returns an order without its tickets and its amount.
+func customerLine(e *view.Event, o *holdfast.Order) organizer.CustomerOrder {
+	return organizer.CustomerOrder{Event: e.Name, Title: eventinfo.Title(&e.Spec), Date: eventinfo.WhenAndWhere(&e.Spec, locale.English),
 		Order: o.ID.String(), Code: o.Code.String(), SoldAt: timezone.In(o.SoldAt.UnixMilli(), e.Spec.TimeZone.Name), Status: o.Status.String(),
-		Amount: holdfast.Money{AmountMinor: o.RevenueMinor(), Currency: e.Spec.Currency}, Imported: o.SaleKind == holdfast.SoldElsewhere}
+		Amount: holdfast.Money{Currency: e.Spec.Currency}, Imported: o.SaleKind == holdfast.SoldElsewhere, Purchase: o.PurchaseID().String()}
+}
+
+// countTicket adds a ticket to the valid ones and to those that were checked in, as far as it is either.
+func countTicket(t holdfast.Ticket, valid, used *int) {
+	if t.Valid() && !t.AddOn {
+		*valid++
+	}
+	if t.Used() && !t.AddOn {
+		*used++
+	}
+}
+
+// receivedLine takes an order that has only the customer's transfers.
+func receivedLine(e *view.Event, o *holdfast.Order) organizer.CustomerOrder {
+	line := customerLine(e, o)
+	for _, t := range o.Tickets {
+		if _, isTheirs := o.Transfer(t.Holder); isTheirs {
+			countTicket(t, &line.Tickets, &line.Used)
+		}
+	}
+	return line
+}
+
+func addToCustomer(customer *organizer.Customer, e *view.Event, o *report.Order) {
+	line := customerLine(e, &o.Order)
+	line.Amount.AmountMinor = o.RevenueMinor()
+	if !slices.ContainsFunc(customer.Orders, func(other organizer.CustomerOrder) bool { return other.Purchase == line.Purchase }) {
+		customer.Purchases++
+	}
 	if at := slices.IndexFunc(customer.Spent, func(m holdfast.Money) bool { return m.Currency == e.Spec.Currency }); at >= 0 {
 		customer.Spent[at].AmountMinor += line.Amount.AmountMinor
 	} else {
@@ -108,11 +157,9 @@ func addToCustomer(customer *organizer.Customer, e *view.Event, o *report.Order)
 		if !t.Ended {
 			line.Amount.AmountMinor += t.Import.PriceMinor
 		}
-		if t.Valid() && !t.AddOn {
-			line.Tickets++
-		}
-		if t.Used() && !t.AddOn {
-			line.Used++
+		countTicket(t, &line.Tickets, &line.Used)
+		if transfer, isHeld := o.Transfer(t.Holder); isHeld && (transfer.EmailHash != o.EmailHash || o.Person.Email.IsZero()) {
+			countTicket(t, &line.Transferred, &line.TransferredUsed)
 		}
 	}
 	customer.Orders = append(customer.Orders, line)

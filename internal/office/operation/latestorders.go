@@ -80,7 +80,7 @@ func (s *orderSearch) latestOfAll(ctx context.Context, out *organizer.FoundOrder
 	if s.in.Cursor != "" {
 		return nil, errCursor
 	}
-	events, err := s.listEvents(s.newestEvents)
+	events, err := evenWithoutLeader(s, s.newestEvents)
 	if err != nil {
 		return nil, err
 	}

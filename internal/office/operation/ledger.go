@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
@@ -147,6 +148,10 @@ func getReceipts(c *Call, in *organizer.OrderRef) (organizer.Receipts, error) {
 	return out, err
 }
 
+func (c *Call) invoices() person.Invoices {
+	return person.Invoices{Client: c.DataClient, Vault: c.Vault}
+}
+
 func printReceipts(c *Call, in *organizer.ReceiptsPrintRequest) (organizer.File, error) {
 	o, all, err := c.receipts(in.Order)
 	if err != nil {
@@ -156,9 +161,15 @@ func printReceipts(c *Call, in *organizer.ReceiptsPrintRequest) (organizer.File,
 	if err != nil {
 		return organizer.File{}, err
 	}
+	var addressee person.Person
+	if len(all) > 0 {
+		if addressee, err = c.invoices().Addressee(c, &o.Order); err != nil {
+			return organizer.File{}, err
+		}
+	}
 	if err := c.takeTurn(budget.PDF, 0); err != nil {
 		return organizer.File{}, err
 	}
-	file, err := c.Printer.Receipts(all, in.Number, o.Person, language(o))
+	file, err := c.Printer.Receipts(all, in.Number, addressee, language(o))
 	return pdfFile(file.Name, file.Content), err
 }

@@ -144,6 +144,8 @@ var expensiveRows = map[*organizer.Row]budget.Kind{
 
 	organizer.GetCustomer.Row:              budget.Search,
 	organizer.WithdrawConsent.Row:          budget.Search,
+	organizer.ExportBuyer.Row:              budget.Search,
+	organizer.PreviewErasure.Row:           budget.Search,
 	organizer.GetCodePool.Row:              budget.Search,
 	organizer.ListTurnstileCodes.Row:       budget.Search,
 	organizer.GetStatement.Row:             budget.Search,

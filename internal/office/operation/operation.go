@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
+	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
@@ -84,6 +85,7 @@ type Service struct {
 	doorLists     cache.Cache[holdfast.EventID, []byte]    // compressed
 	keyChecks     cache.Cache[string, []eventcheck.Result] // by payment account
 	suspicions    cache.Cache[holdfast.EventID, []organizer.Alert]
+	indexes       ordersearch.Indexes
 	scannedEvents Recent[view.Event]
 	largeEvents   eventSet // the events that need a turn: see readEvent
 }

@@ -66,6 +66,9 @@ func (c *Call) openPurchase(finder ordersearch.Finder, name string) (p pagedata.
 		maps.Copy(p.Named.Holders, ofOrder)
 	}
 	p.Named.Person, _, err = finder.Vault.Lookup(c, store, c.Event.EventRef, id.Hold())
+	if err == nil && p.Named.Person == (person.Person{}) {
+		p.Named.Kept, err = c.invoices().Kept(c, c.Event.EventRef, id)
+	}
 	return p, err
 }
 

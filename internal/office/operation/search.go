@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -17,11 +18,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
-// This file searches the orders of all events. The shards' indexes say which events have a code or a whole address. Names
-// are encrypted with a key for each order, and an index of them would outlive an erasure. So a search for a name decrypts
-// the orders of one event after the other, and stops when it has used up its budget.
+// This file searches the orders of all events, in up to three stages. The shards' indexes say which events have a code or a whole
+// address. The frontend's index has names, references and seats. For what neither has, a scan decrypts one event after the other.
+// Each stage stops when it has used up its budget, as the second does while its index is being filled.
 
 // Costs are counted in decrypted orders.
 const (
@@ -34,6 +36,9 @@ const (
 
 // searchBudget is what one request may cost, apart from its last event. Tests lower it.
 var searchBudget = 50_000
+
+// ordersAtOnceMin keeps the reads few if most orders that the index names are in another state than the one that is asked for.
+const ordersAtOnceMin = 20
 
 // leaderWait is how long a search waits for the shards' leaders to name the events, before any member may.
 const leaderWait = 3 * time.Second
@@ -61,49 +66,122 @@ func findOrders(c *Call, in *organizer.FindRequest) (out organizer.FoundOrders, 
 	if err := s.parseCursor(); err != nil {
 		return out, err
 	}
-	if in.Event != "" {
-		e, err := s.eventNamed(in.Event)
-		if err != nil {
-			return out, err
-		}
-		if in.Cursor != "" && s.resumed != e.ID {
-			return out, errCursor
-		}
-		return s.run(ctx, []query.EventWithOrders{{ID: e.ID, Shard: e.Shard, Name: e.Name, Orders: e.Orders}}, false)
+	if err := s.readNamedEvents(); err != nil {
+		return out, err
 	}
+	s.text = ordersearch.NewText(in.Query)
 	s.keys = ordersearch.KeysOf(in.Query)
-	if s.keys != (ordersearch.Keys{}) {
-		out, err = s.runOn(ctx, s.eventsWithKeys, true)
-		if err != nil || len(out.Items) > 0 || out.HasMore || s.keys.NamesOrder {
-			return out, err
-		}
+	if out, err = s.runStages(ctx); err != nil {
+		return out, err
 	}
-	return s.runOn(ctx, s.newestEvents, false)
+	isAnswered := s.keys.Address.IsZero() && s.stage == byKeys && len(out.Items) > 0
+	if in.Cursor == "" && in.State == "" && !isAnswered {
+		out.OpenPayments, err = s.openPayments()
+	}
+	return out, err
 }
+
+// A stage is one way to search. A cursor begins with its name.
+type stage string
+
+const (
+	byKeys  stage = "keys"
+	byIndex stage = "index"
+	byScan  stage = "scan"
+)
 
 type orderSearch struct {
 	*Call
 	in    *organizer.FindRequest
 	limit int
 	scope query.EventsRequest
+	text  ordersearch.Text
 	keys  ordersearch.Keys
+	// open is the event of in.Event or in.First, or nil.
+	open *view.Event
+
+	stage       stage
+	filter      *ordersearch.Filter // in the stage byIndex
+	allowsStale bool                // a shard has no leader
 	// The search goes on in the event `resumed`, after the order `after` unless that is empty.
 	resumed holdfast.EventID
 	after   string
 }
 
-// parseCursor reads the id of the next event. If the page before has ended within it, a dot and its last order follow.
+// parseCursor reads a stage, a colon, and the id of the next event. If the page before has ended within it, a dot and its last order
+// follow.
 func (s *orderSearch) parseCursor() (err error) {
 	if s.in.Cursor == "" {
 		return nil
 	}
+	name, place, _ := strings.Cut(s.in.Cursor, ":")
 	var event string
-	event, s.after, _ = strings.Cut(s.in.Cursor, ".")
-	if s.resumed, err = holdfast.ParseEventID(event); err != nil {
+	event, s.after, _ = strings.Cut(place, ".")
+	s.stage = stage(name)
+	s.resumed, err = holdfast.ParseEventID(event)
+	if err != nil || !slices.Contains([]stage{byKeys, byIndex, byScan}, s.stage) {
 		return errCursor
 	}
-	s.scope.Before = s.resumed + 1
 	return nil
+}
+
+func (s *orderSearch) cursorAt(event holdfast.EventID) string {
+	return string(s.stage) + ":" + event.String()
+}
+
+func (s *orderSearch) readNamedEvents() error {
+	name := cmp.Or(s.in.Event, s.in.First)
+	if name == "" {
+		return nil
+	}
+	e, err := s.eventNamed(name)
+	s.open = &e
+	return err
+}
+
+// runStages returns the results of the first stage that has any.
+func (s *orderSearch) runStages(ctx context.Context) (out organizer.FoundOrders, err error) {
+	switch {
+	case s.stage == byScan, strings.TrimSpace(s.in.Query) == "":
+		return s.runOn(ctx, byScan, s.allEvents)
+	case s.stage == byKeys:
+		return s.runOn(ctx, byKeys, s.eventsWithKeys)
+	case s.stage == byIndex:
+		return s.runWithIndex(ctx)
+	}
+	if s.keys != (ordersearch.Keys{}) {
+		out, err = s.runOn(ctx, byKeys, s.eventsWithKeys)
+		if err != nil || len(out.Items) > 0 || out.HasMore || s.keys.NamesOrder {
+			return out, err
+		}
+	}
+	out, err = s.runWithIndex(ctx)
+	if err != nil || s.stage == byScan || len(out.Items) > 0 && !out.Items[0].Similar {
+		return out, err
+	}
+	needsScan := ordersearch.NeedsScan(s.in.Query)
+	if !needsScan && s.open != nil && len(out.Unfinished) == 0 {
+		needsScan, err = ordersearch.Finder{Event: s.open, Client: s.DataClient}.IsAccessCode(ctx, s.in.Query)
+	}
+	if err != nil || !needsScan {
+		return out, err
+	}
+	return s.runOn(ctx, byScan, s.allEvents)
+}
+
+// runWithIndex scans instead if the index cannot be brought up to date, so that the shards that have a leader are still searched.
+func (s *orderSearch) runWithIndex(ctx context.Context) (out organizer.FoundOrders, _ error) {
+	waiting, cancel := context.WithTimeout(ctx, leaderWait)
+	defer cancel()
+	index, err := s.indexes.Open(waiting, s.DataClient, s.Vault, s.User.Organization)
+	if err != nil {
+		return s.runOn(ctx, byScan, s.allEvents)
+	}
+	if s.filter, err = index.Filter(s.in.Query); err != nil {
+		return out, err
+	}
+	s.stage = byIndex
+	return s.run(ctx, index.Events(s.now()))
 }
 
 // An eventLister returns the events of the search's scope that are worth reading, the newest first.
@@ -111,7 +189,7 @@ type eventLister func(ctx context.Context, opts ...conn.ReadOption) ([]query.Eve
 
 func (s *orderSearch) scopeBefore(id holdfast.EventID) query.EventsRequest {
 	scope := s.scope
-	scope.Before = cmp.Or(id, scope.Before)
+	scope.Before = id
 	return scope
 }
 
@@ -125,70 +203,134 @@ func (s *orderSearch) eventsWithKeys(ctx context.Context, opts ...conn.ReadOptio
 	request := func(before holdfast.EventID) query.NamedOrderRequest {
 		return query.NamedOrderRequest{EventsRequest: s.scopeBefore(before), Code: s.keys.Code, Order: s.keys.Order}
 	}
-	return withinBudget(conn.EventsWithOrders(ctx, s.DataClient, query.EventsOfOrder, request, opts...))
+	return firstEvents(conn.EventsWithOrders(ctx, s.DataClient, query.EventsOfOrder, request, opts...), math.MaxInt)
+}
+
+func (s *orderSearch) allEvents(ctx context.Context, opts ...conn.ReadOption) ([]query.EventWithOrders, error) {
+	return firstEvents(conn.EventsWithOrders(ctx, s.DataClient, query.EventsWithOrders, s.scopeBefore, opts...), math.MaxInt)
 }
 
 func (s *orderSearch) newestEvents(ctx context.Context, opts ...conn.ReadOption) ([]query.EventWithOrders, error) {
-	return withinBudget(conn.EventsWithOrders(ctx, s.DataClient, query.EventsWithOrders, s.scopeBefore, opts...))
+	return firstEvents(conn.EventsWithOrders(ctx, s.DataClient, query.EventsWithOrders, s.scopeBefore, opts...), query.EventsWithOrdersMax)
 }
 
-// withinBudget returns the first events: more than one request can search, if there are as many.
-func withinBudget(all iter.Seq2[query.EventWithOrders, error]) (events []query.EventWithOrders, _ error) {
+func firstEvents(all iter.Seq2[query.EventWithOrders, error], limit int) (events []query.EventWithOrders, _ error) {
 	for e, err := range all {
-		if err != nil || len(events) > searchBudget/eventCost+1 {
-			return events, err
+		if err != nil {
+			return nil, err
 		}
-		events = append(events, e)
+		if events = append(events, e); len(events) == limit {
+			break
+		}
 	}
 	return events, nil
 }
 
-// listEvents lets the followers name the events of a shard that has no leader, so that the other shards are searched, and the
+// evenWithoutLeader lets the followers answer a read for a shard that has no leader, so that the other shards are searched, and the
 // response says what is missing.
-func (s *orderSearch) listEvents(list eventLister) ([]query.EventWithOrders, error) {
-	waiting, cancel := context.WithTimeout(s, leaderWait)
-	defer cancel()
-	events, err := list(waiting)
-	if errors.Is(err, holdfast.Unavailable) {
-		return list(s, conn.AllowStale())
+func evenWithoutLeader[A any](s *orderSearch, read func(context.Context, ...conn.ReadOption) (A, error)) (A, error) {
+	if !s.allowsStale {
+		waiting, cancel := context.WithTimeout(s, leaderWait)
+		defer cancel()
+		answer, err := read(waiting)
+		if s.allowsStale = errors.Is(err, holdfast.Unavailable); !s.allowsStale {
+			return answer, err
+		}
 	}
-	return events, err
+	return read(s, conn.AllowStale())
 }
 
 // runOn searches the events of a list.
-func (s *orderSearch) runOn(ctx context.Context, list eventLister, lookUp bool) (organizer.FoundOrders, error) {
-	events, err := s.listEvents(list)
+func (s *orderSearch) runOn(ctx context.Context, how stage, list eventLister) (organizer.FoundOrders, error) {
+	s.stage = how
+	if s.in.Event != "" {
+		e := s.open
+		return s.run(ctx, []query.EventWithOrders{{ID: e.ID, Shard: e.Shard, Name: e.Name, Orders: e.Orders}})
+	}
+	events, err := evenWithoutLeader(s, list)
 	if err != nil {
 		return organizer.FoundOrders{}, err
 	}
-	return s.run(ctx, events, lookUp)
+	ordersearch.SortByDate(events, s.now())
+	return s.run(ctx, events)
+}
+
+func (s *orderSearch) isInScope(e *query.EventWithOrders) bool {
+	if s.in.Event != "" {
+		return e.ID == s.open.ID
+	}
+	return s.in.Show == "" || s.in.Show == e.Show
+}
+
+func (s *orderSearch) isOpen(e *query.EventWithOrders) bool {
+	return s.open != nil && e.ID == s.open.ID
+}
+
+// eventsLeft returns the events that are still to be searched. The open one comes first, with any that an invoice's number names.
+func (s *orderSearch) eventsLeft(byDate []query.EventWithOrders) ([]*query.EventWithOrders, error) {
+	issuers := ordersearch.EventsOfReceipts(s.in.Query)
+	var first []*query.EventWithOrders
+	rest := make([]*query.EventWithOrders, 0, len(byDate))
+	for i := range byDate {
+		switch e := &byDate[i]; {
+		case !s.isInScope(e):
+		case s.isOpen(e), slices.Contains(issuers, e.ID):
+			first = append(first, e)
+		default:
+			rest = append(rest, e)
+		}
+	}
+	events := slices.Insert(rest, 0, first...)
+	if s.resumed == 0 {
+		return events, nil
+	}
+	at := slices.IndexFunc(events, func(e *query.EventWithOrders) bool { return e.ID == s.resumed })
+	if at < 0 {
+		return nil, errCursor
+	}
+	return events[at:], nil
+}
+
+// examine says whether an event may have a match, and how many orders its search must decrypt apart from those.
+func (s *orderSearch) examine(e *query.EventWithOrders) (mayMatch bool, unread int) {
+	switch s.stage {
+	case byKeys:
+		return true, 0
+	case byIndex:
+		return s.filter.Examine(*e)
+	}
+	return true, e.Orders
 }
 
 // run searches events until the budget or half of the time is used up, or the page is full of exact matches.
-func (s *orderSearch) run(ctx context.Context, events []query.EventWithOrders,
-	lookUp bool) (out organizer.FoundOrders, _ error) {
+func (s *orderSearch) run(ctx context.Context, byDate []query.EventWithOrders) (out organizer.FoundOrders, _ error) {
+	events, err := s.eventsLeft(byDate)
+	if err != nil {
+		return out, err
+	}
 	var found ranking
 	deadline, _ := ctx.Deadline()
-	seeksSimilarAddress := !s.keys.Address.IsZero() && !lookUp && s.in.Cursor == ""
+	seeksSimilarAddress := !s.keys.Address.IsZero() && s.in.Cursor == "" && s.in.Event == ""
 	spent := 0
-	for i, next := range events {
-		cost := eventCost
+	for _, next := range events {
+		mayMatch, unread := s.examine(next)
+		if !mayMatch {
+			continue
+		}
+		cost := eventCost + unread
 		if next.Offloaded {
 			cost += offloadedCost
 		}
-		if !lookUp {
-			cost += next.Orders
-		}
 		isDone := spent >= searchBudget || len(found.exact) >= s.limit || time.Until(deadline) < SearchTimeMax/2
-		if i > 0 && isDone || seeksSimilarAddress && spent+cost > similarBudget {
+		if spent > 0 && isDone || seeksSimilarAddress && unread > 0 && spent+cost > similarBudget {
 			out.HasMore = true
-			out.NextCursor = next.ID.String()
+			out.NextCursor = s.cursorAt(next.ID)
 			break
 		}
 		spent += cost
 		e, err := s.DataClient.Event(ctx, next.Ref())
 		if err == nil && e.Orders > 0 && s.isAbout(e.Spec.Organization) {
-			err = s.searchEvent(ctx, &e, lookUp, &found)
+			err = s.searchEvent(ctx, &e, &found)
 		}
 		switch {
 		case err == nil, errors.Is(err, holdfast.NotFound): // a draft was deleted meanwhile
@@ -200,9 +342,12 @@ func (s *orderSearch) run(ctx context.Context, events []query.EventWithOrders,
 		if len(found.exact) > s.limit {
 			found.exact = found.exact[:s.limit]
 			out.HasMore = true
-			out.NextCursor = next.ID.String() + "." + found.exact[s.limit-1].Order.Order
+			out.NextCursor = s.cursorAt(next.ID) + "." + found.exact[s.limit-1].Order.Order
 			break
 		}
+	}
+	if s.stage == byIndex && (out.HasMore || len(out.Unfinished) > 0) {
+		s.indexes.Complete(s.User.Organization)
 	}
 	out.Items = append(append([]organizer.FoundOrder{}, found.exact...), found.similar...)
 	out.Truncated = len(out.Items) > s.limit
@@ -215,7 +360,7 @@ func (s *orderSearch) run(ctx context.Context, events []query.EventWithOrders,
 // ranking has the matches so far: of each sort at most one more than the limit.
 type ranking struct{ exact, similar []organizer.FoundOrder }
 
-func (s *orderSearch) searchEvent(ctx context.Context, e *view.Event, lookUp bool, found *ranking) error {
+func (s *orderSearch) searchEvent(ctx context.Context, e *view.Event, found *ranking) error {
 	c := *s.Call
 	c.Event = e
 	after := ""
@@ -226,12 +371,15 @@ func (s *orderSearch) searchEvent(ctx context.Context, e *view.Event, lookUp boo
 	if err != nil {
 		return err
 	}
-	search := finder.Search
-	if lookUp {
-		search = finder.LookUp
+	matches := finder.Search(ctx, s.in.Query)
+	switch s.stage {
+	case byKeys:
+		matches = finder.LookUp(ctx, s.in.Query)
+	case byIndex:
+		matches = finder.SearchIndex(ctx, s.filter, max(s.limit+1-len(found.exact), ordersAtOnceMin))
 	}
 	dates := map[holdfast.EventID]*view.Event{}
-	for match, err := range search(ctx, s.in.Query) {
+	for match, err := range matches {
 		if err != nil {
 			return err
 		}
@@ -239,7 +387,9 @@ func (s *orderSearch) searchEvent(ctx context.Context, e *view.Event, lookUp boo
 		if match.Similar {
 			list = &found.similar
 		}
-		if len(*list) > s.limit || !ordersearch.IsInState(&match.Order, s.in.State) || hasPurchase(*list, match.PurchaseID()) {
+		listed := findPurchase(*list, match.PurchaseID())
+		isWanted := listed == nil && len(*list) <= s.limit || listed != nil && hasMovedOn(listed, e, &match.Order)
+		if !isWanted || !ordersearch.IsInState(&match.Order, s.in.State) {
 			continue
 		}
 		item, err := c.foundOrder(match.Order, dates)
@@ -247,12 +397,37 @@ func (s *orderSearch) searchEvent(ctx context.Context, e *view.Event, lookUp boo
 			return err
 		}
 		item.Similar = match.Similar
+		s.addHolders(&item, &match)
+		if listed != nil {
+			*listed = item
+			continue
+		}
 		*list = append(*list, item)
+		if s.stage == byIndex && len(found.exact)+len(found.similar) > s.limit { // the page has no room for more similar ones
+			s.filter.OnlyExact = true
+		}
 		if len(found.exact) > s.limit {
 			break
 		}
 	}
 	return nil
+}
+
+// addHolders names the friends whom the search has found in an order, so that staff do not take the buyer for them.
+func (s *orderSearch) addHolders(item *organizer.FoundOrder, match *ordersearch.Match) {
+	fits := func(p person.Person) bool {
+		found, isSimilar := s.text.Finds(p)
+		return found && (match.Similar || !isSimilar)
+	}
+	for _, t := range match.Tickets {
+		friend := match.HolderOf(t)
+		isListed := func(h organizer.FoundHolder) bool { return h.Name == friend.Name && h.Email == friend.Email.String() }
+		if !t.Holder.IsZero() && fits(friend) && !slices.ContainsFunc(item.Holders, isListed) {
+			item.Holders = append(item.Holders, organizer.FoundHolder{Transfer: t.Holder.String(), Name: friend.Name,
+				Email: friend.Email.String()})
+		}
+	}
+	item.ByHolder = len(item.Holders) > 0 && !fits(match.Person)
 }
 
 // foundOrder returns an order of the call's event as a search lists it. dates keeps the events that it reads.
@@ -269,8 +444,18 @@ func (c *Call) foundOrder(o report.Order, dates map[holdfast.EventID]*view.Event
 	return item, err
 }
 
-// hasPurchase reports whether another order of a purchase was found already.
-func hasPurchase(found []organizer.FoundOrder, id holdfast.OrderID) bool {
+// findPurchase returns the order of a purchase that was found already, or nil.
+func findPurchase(found []organizer.FoundOrder, id holdfast.OrderID) *organizer.FoundOrder {
 	text := id.String()
-	return slices.ContainsFunc(found, func(o organizer.FoundOrder) bool { return o.Purchase != nil && o.Purchase.ID == text })
+	if at := slices.IndexFunc(found, func(o organizer.FoundOrder) bool { return o.Purchase != nil && o.Purchase.ID == text }); at >= 0 {
+		return &found[at]
+	}
+	return nil
+}
+
+// hasMovedOn reports whether a purchase is better listed with an order of the event e, because it has left the date where it was found.
+func hasMovedOn(listed *organizer.FoundOrder, e *view.Event, o *report.Order) bool {
+	return listed.EventName != e.Name &&
+		!slices.ContainsFunc(listed.Tickets, func(t organizer.OrderTicket) bool { return !t.Ended }) &&
+		slices.ContainsFunc(o.Tickets, func(t holdfast.Ticket) bool { return !t.Ended })
 }

@@ -87,6 +87,7 @@ func TestASearchStopsAtItsBudget(t *testing.T) {
 	s.finds(organizer.FindRequest{Query: "meier@example.org"}, "first:Meier")
 	cursor := s.finds(organizer.FindRequest{Query: "meier"}, "more")
 	s.finds(organizer.FindRequest{Query: "meier", Cursor: cursor}, "first:Meier")
+	s.finds(organizer.FindRequest{Query: "meier"}, "first:Meier") // all events are in the index now
 }
 
 func TestASearchHasPagesWithinAnEvent(t *testing.T) {

@@ -43,7 +43,7 @@ func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, er
 			if isSellersNumber(text, o, t) {
 				return same
 			}
-			return likenessOfTicket(words, &f.Event.Spec, o, t, false)
+			return likenessOfTicket(words, &f.Event.Spec, o, t)
 		}
 		if o, only, err := f.orderWithAnyCode(ctx, text); !errors.Is(err, holdfast.NotFound) {
 			orders = func(yield func(report.Order, error) bool) {

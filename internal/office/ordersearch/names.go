@@ -4,8 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/reference"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
@@ -31,11 +33,56 @@ func namesOf(spec *eventspec.Spec, o *report.Order, t holdfast.Ticket) string {
 	return strings.TrimSpace(strings.Join(names, " "))
 }
 
-// likenessOfTicket returns how well a ticket's names fit. Only the office may search by email address too.
-func likenessOfTicket(words []nameWord, spec *eventspec.Spec, o *report.Order, t holdfast.Ticket, byEmail bool) likeness {
-	p := person.Person{Name: namesOf(spec, o, t)}
-	if byEmail {
-		p.Email = o.HolderOf(t).Email
+// likenessOfTicket returns how well a ticket's names fit, without any email address.
+func likenessOfTicket(words []nameWord, spec *eventspec.Spec, o *report.Order, t holdfast.Ticket) likeness {
+	return likenessOf(words, &person.Person{Name: namesOf(spec, o, t)})
+}
+
+// peopleOf returns everyone by whose name or address the office finds an order: the buyer together with the addressee of their
+// invoice, and whoever comes with each ticket.
+func peopleOf(spec *eventspec.Spec, o *report.Order) (people []foldedPerson) {
+	add := func(p person.Person) {
+		if folded := foldPerson(&p); strings.TrimSpace(folded.text) != "" && !slices.Contains(people, folded) {
+			people = append(people, folded)
+		}
 	}
-	return likenessOf(words, &p)
+	add(buyerWithAddressee(o.Person))
+	previous := person.Person{Name: o.Person.Name, Email: o.Person.Email}
+	for _, t := range o.Tickets {
+		// Most tickets have the same names as the one before.
+		if p := (person.Person{Name: namesOf(spec, o, t), Email: o.HolderOf(t).Email}); p != previous {
+			add(p)
+			previous = p
+		}
+	}
+	return people
+}
+
+func buyerWithAddressee(p person.Person) person.Person {
+	return person.Person{Name: strings.TrimSpace(p.Name + " " + p.Billing.Name), Email: p.Email}
+}
+
+// Text is a search text, for comparing with people who are not in an order's index.
+type Text struct {
+	text    string
+	words   []nameWord
+	address email.Address
+}
+
+// NewText reads a search text.
+func NewText(text string) Text {
+	text = strings.TrimSpace(text)
+	return Text{text, nameWords(text), KeysOf(text).Address}
+}
+
+// Finds reports whether the text fits a person, with the addressee of their invoice and some references. isSimilar is true if it
+// fits only when the spelling is forgiven.
+func (t Text) Finds(p person.Person, references ...string) (found, isSimilar bool) {
+	isReference := func(r string) bool { return r != "" && reference.Squeeze(r) == reference.Squeeze(t.text) }
+	if slices.ContainsFunc(references, isReference) || !t.address.IsZero() && t.address == p.Email {
+		return true, false
+	}
+	p = buyerWithAddressee(p)
+	fits := likenessOf(t.words, &p)
+	return fits != unlike, fits == similar
 }

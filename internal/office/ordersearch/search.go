@@ -83,7 +83,8 @@ type Match struct {
 
 // Search returns the orders that match a search text, oldest first. An empty text matches all orders. The text can be:
 //
-//   - parts of the name and address of the buyer, or of a friend who holds a ticket, in any order; this needs a Vault;
+//   - parts of the name and address of the buyer, of an invoice's addressee, or of a friend who holds a ticket, in any
+//     order; this needs a Vault;
 //   - a seat or a row, such as C12, "row c seat 12" or Stalls/C;
 //   - the short code of an order, such as K7M3QXA, or the name or id of a ticket;
 //   - the order number, the id or the code that an imported ticket has at its seller;
@@ -92,8 +93,8 @@ type Match struct {
 //   - an id with the prefix ord, hold, cmd, buyer, contact, promo, code or eff, the link to an order, or at least
 //     six digits of its id.
 //
-// Unless the text names one order or is a complete address, Search reads all orders of the event, because names
-// are encrypted and have no index. An error ends the sequence.
+// Unless the text names one order or is a complete address, Search reads all orders of the event: see SearchIndex for
+// a faster way. An error ends the sequence.
 func (f Finder) Search(ctx context.Context, text string) iter.Seq2[Match, error] {
 	text = strings.TrimSpace(text)
 	return func(yield func(Match, error) bool) {
@@ -302,14 +303,32 @@ type parsedQuery struct {
 	orders         map[holdfast.OrderID]bool // orders that match by access code, payment attempt or outbox task
 }
 
-func (f Finder) parseQuery(ctx context.Context, text string) (q parsedQuery, err error) {
-	switch {
-	case text == "":
-		return q, nil
-	case len(text) > queryBytesMax:
-		return q, invalid("query", "%d bytes, at most %d", len(text), queryBytesMax)
+// checkLength refuses a search text that is too long.
+func checkLength(text string) error {
+	if len(text) > queryBytesMax {
+		return invalid("query", "%d bytes, at most %d", len(text), queryBytesMax)
 	}
-	q = parsedQuery{text: text, words: nameWords(text), seat: newSeatQuery(f.Event.Layout, text),
+	return nil
+}
+
+// promoIn returns the promotion code that a text is, or is the hash of.
+func promoIn(text string) holdfast.PromoCode {
+	if promo, err := holdfast.ParsePromoCode(text); err == nil {
+		return promo
+	}
+	return eventspec.PromoOf(text)
+}
+
+func accessCodeIn(text string) holdfast.AccessCode {
+	if code, err := holdfast.ParseAccessCode(text); err == nil {
+		return code
+	}
+	return eventspec.AccessCodeOf(text)
+}
+
+// interpret returns those interpretations of a text that need no read.
+func (f Finder) interpret(text string) parsedQuery {
+	q := parsedQuery{text: text, words: nameWords(text), seat: newSeatQuery(f.Event.Layout, text), promo: promoIn(text),
 		orders: map[holdfast.OrderID]bool{}, readings: ticketcode.ExternalReadings(text)}
 	if lower := strings.ToLower(text); partialOrderIDPattern.MatchString(lower) {
 		q.partialOrderID = lower
@@ -319,13 +338,15 @@ func (f Finder) parseQuery(ctx context.Context, text string) (q parsedQuery, err
 	q.orderCode, _ = holdfast.ParseOrderCode(TrimTicketNumber(text))
 	q.buyer, _ = holdfast.ParseBuyerID(text)
 	q.emailHash, _ = holdfast.ParseEmailHash(text)
-	if q.promo, err = holdfast.ParsePromoCode(text); err != nil {
-		q.promo = eventspec.PromoOf(text)
+	return q
+}
+
+func (f Finder) parseQuery(ctx context.Context, text string) (q parsedQuery, err error) {
+	if err := checkLength(text); err != nil || text == "" {
+		return q, err
 	}
-	code, err := holdfast.ParseAccessCode(text)
-	if err != nil {
-		code = eventspec.AccessCodeOf(text)
-	}
+	q = f.interpret(text)
+	code := accessCodeIn(text)
 	for o, err := range conn.Items(ctx, f.Client, f.Event.EventRef, query.Orders, query.OrdersRequest{Code: &code}) {
 		if err != nil {
 			return q, err
@@ -417,12 +438,9 @@ func (q *parsedQuery) likenessOf(spec *eventspec.Spec, o *report.Order) likeness
 		slices.ContainsFunc(o.Refunds, func(r holdfast.Refund) bool { return r.Reference == q.text }):
 		return same
 	}
-	best := likenessOf(q.words, &o.Person)
-	for _, t := range o.Tickets {
-		// Most tickets have only the buyer's name, which is compared already.
-		if best != same && (!t.Holder.IsZero() || namesOf(spec, o, t) != o.Person.Name) {
-			best = max(best, likenessOfTicket(q.words, spec, o, t, true))
-		}
+	best := unlike
+	for _, p := range peopleOf(spec, o) {
+		best = max(best, p.likenessTo(q.words))
 	}
 	return best
 }

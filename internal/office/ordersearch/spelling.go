@@ -1,6 +1,7 @@
 package ordersearch
 
 import (
+	"math/bits"
 	"slices"
 	"strings"
 	"unicode"
@@ -70,14 +71,38 @@ func nameWords(text string) (words []nameWord) {
 
 func isNoLetter(r rune) bool { return !unicode.IsLetter(r) }
 
-// likenessOf returns how well the worst of the words fits a person.
-func likenessOf(words []nameWord, p *person.Person) likeness {
-	if len(words) == 0 || p.Name == "" && p.Email.IsZero() {
-		return unlike
-	}
+// A foldedPerson is a name and an address in the form in which they are compared.
+type foldedPerson struct {
+	text             string // the name, the address, and their other spellings, with spaces between them
+	nameEnd, mailEnd int32
+}
+
+func foldPerson(p *person.Person) foldedPerson {
 	name := foldForSearch(p.Name)
 	mail := foldForSearch(p.Email.Unicode())
-	text := name + " " + mail + " " + p.Email.String() + " " + spellOut(p.Name)
+	text := name + " " + mail
+	if ascii := p.Email.String(); ascii != mail {
+		text += " " + ascii
+	}
+	if spelledOut := spellOut(p.Name); spelledOut != name {
+		text += " " + spelledOut
+	}
+	return foldedPerson{text, int32(len(name)), int32(len(name) + 1 + len(mail))}
+}
+
+func (p foldedPerson) name() string { return p.text[:p.nameEnd] }
+func (p foldedPerson) mail() string { return p.text[p.nameEnd+1 : p.mailEnd] }
+
+// likenessOf returns how well the worst of the words fits a person.
+func likenessOf(words []nameWord, p *person.Person) likeness { return foldPerson(p).likenessTo(words) }
+
+func (p foldedPerson) likenessTo(words []nameWord) likeness {
+	if len(words) == 0 {
+		return unlike
+	}
+	name := p.name()
+	mail := p.mail()
+	text := p.text
 	result := same
 	for _, w := range words {
 		switch {
@@ -99,6 +124,28 @@ func (w nameWord) resembles(other string) bool {
 
 // isMistyped reports whether one slip turns word into other, or two if the word is long.
 func isMistyped(word, other string) bool {
-	slips := min(1+len(word)/8, 2)
-	return max(len(word)-len(other), len(other)-len(word)) <= slips && suggest.EditDistance(word, other) <= slips
+	return outlineOf(word).mayBeMistyped(outlineOf(other)) && suggest.EditDistance(word, other) <= slipsIn(len(word))
+}
+
+func slipsIn(length int) int { return min(1+length/8, 2) }
+
+// An outline is what rules out most pairs of words faster than their edit distance does.
+type outline struct {
+	letters uint64 // a bit for each byte that occurs; some share one
+	length  int
+}
+
+func outlineOf(word string) outline {
+	o := outline{length: len(word)}
+	for i := range len(word) {
+		o.letters |= 1 << (word[i] % 64)
+	}
+	return o
+}
+
+// mayBeMistyped is true if isMistyped is. A slip adds at most one letter, and removes at most one.
+func (o outline) mayBeMistyped(other outline) bool {
+	slips := slipsIn(o.length)
+	return bits.OnesCount64(o.letters&^other.letters) <= slips && bits.OnesCount64(other.letters&^o.letters) <= slips &&
+		max(o.length-other.length, other.length-o.length) <= slips
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
 var (
@@ -80,6 +81,7 @@ type ListedEvent struct {
 type LinkedOrder struct {
 	report.Order
 	Page string
+	Kept person.KeptAddressee // of an erased buyer's invoices; only an OpenedPurchase has it
 }
 
 // OpenedPurchase is a purchase with its dates and its people.

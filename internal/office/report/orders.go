@@ -59,32 +59,48 @@ func OrdersIn(
 			read = query.ReportWithPersons
 		}
 		for page, err := range conn.Pages(ctx, c, event, read, part) {
-			persons := make([]person.Person, len(page.Orders))
-			var holders map[holdfast.TransferID]person.Person
-			if err == nil && vault != nil {
-				err = parallel.Do(
-					func() (err error) {
-						persons, err = vault.DecryptPage(ctx, c, page)
-						return err
-					},
-					func() (err error) {
-						holders, err = vault.DecryptHolders(ctx, c, page)
-						return err
-					},
-				)
+			var orders []Order
+			if err == nil {
+				orders, err = WithPeople(ctx, c, vault, page)
 			}
 			if err != nil {
 				yield(Order{}, err)
 				return
 			}
-			for i := range page.Orders {
+			for _, o := range orders {
 				pacer.Step()
-				if !yield(Order{page.Orders[i], persons[i], holders}, nil) {
+				if !yield(o, nil) {
 					return
 				}
 			}
 		}
 	}
+}
+
+// WithPeople returns the orders of a page. If vault is set, they have their buyers and holders.
+func WithPeople(ctx context.Context, c *client.Client, vault *person.Vault, page query.OrderPage) ([]Order, error) {
+	persons := make([]person.Person, len(page.Orders))
+	var holders map[holdfast.TransferID]person.Person
+	if vault != nil {
+		err := parallel.Do(
+			func() (err error) {
+				persons, err = vault.DecryptPage(ctx, c, page)
+				return err
+			},
+			func() (err error) {
+				holders, err = vault.DecryptHolders(ctx, c, page)
+				return err
+			},
+		)
+		if err != nil {
+			return nil, err
+		}
+	}
+	orders := make([]Order, len(page.Orders))
+	for i := range orders {
+		orders[i] = Order{page.Orders[i], persons[i], holders}
+	}
+	return orders, nil
 }
 
 // HolderOf returns the person who has one of the order's tickets: its buyer, or a friend to whom it was transferred.

@@ -22,6 +22,7 @@ func NewOverview(s *view.Sales) *organizer.Overview {
 		Status:    statusAt(e, s.AtMs),
 		Currency:  e.Spec.Currency,
 		Orders:    e.Orders,
+		Purchases: e.Orders - s.FurtherOrders,
 		Available: e.Available.Total.Tickets - e.OnHold(s.AtMs),
 		OnHold:    e.OnHold(s.AtMs),
 		Blocked:   e.Total.Blocked,

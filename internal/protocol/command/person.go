@@ -14,6 +14,9 @@ type PutPerson struct {
 	Hold   holdfast.HoldID `cbor:"1,keyasint,omitzero"`
 	// Ciphertext: the encrypted data, 1 to PersonBytesMax bytes.
 	Ciphertext []byte `cbor:"2,keyasint,omitempty"`
+	// IsAddressee stores the addressee of the purchase's invoices instead of its buyer. ErasePerson leaves that, and from then on
+	// it cannot be replaced.
+	IsAddressee bool `cbor:"3,keyasint,omitzero"`
 }
 
 var _ = declare[PutPerson](78, "put_person", frontends, priority|preparatory)

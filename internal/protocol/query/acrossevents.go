@@ -89,7 +89,9 @@ type EventWithOrders struct {
 	Shard              holdfast.ShardID `cbor:"-"`
 	Name, Organization string
 	Orders             int
-	Offloaded          bool `cbor:",omitzero"`
+	Offloaded          bool   `cbor:",omitzero"`
+	Show               string `cbor:",omitzero"`
+	StartsMs, EndsMs   int64  `cbor:",omitzero"` // 0 if it has no date
 }
 
 // Ref returns the reference with which the event is read.
@@ -109,6 +111,8 @@ type ChangesRequest struct {
 	Organization string `cbor:",omitzero"`
 	After        OrderChange
 	Limit        uint32 // more than FeedOrdersMax+1 counts as that
+	// OnlyEnd asks for one place that no order has. It comes after all changes so far, and before all later ones.
+	OnlyEnd bool `cbor:",omitzero"`
 }
 
 // AttentionRequest asks for the events that need their organizer's attention.

@@ -179,6 +179,8 @@ type EncryptedPerson struct {
 	// LinkRecipient is the encrypted person to whom staff have sent the open payment link of a sale, or the buyer of a
 	// bank transfer that has no order, or nil.
 	LinkRecipient []byte `cbor:",omitempty"`
+	// Addressee is what an erasure has kept for the purchase's invoices, or nil: see command.PutPerson.
+	Addressee []byte `cbor:",omitempty"`
 }
 
 // EncryptedNote is a note on a purchase: see command.AddNote. Its number is its position in the list, from 1. A note that was
@@ -218,6 +220,7 @@ type FeedRequest struct {
 type FeedPage struct {
 	Orders  []holdfast.Order
 	Persons [][]byte // as in OrderPage
+	Holders []Holder `cbor:",omitempty"` // as in OrderPage
 	Changes []uint64 // the number of each order's latest change
 	More    bool     // the limit has left out orders
 }

@@ -264,7 +264,7 @@ const (
 )
 
 // Sweeper erases the personal data of buyers who did not complete their purchase, some minutes after their hold has
-// ended. Several sweepers in a cluster do no harm.
+// ended, and the addressees of invoices that need no longer be kept. Several sweepers in a cluster do no harm.
 type Sweeper struct {
 	Client *client.Client
 	Logger *slog.Logger // required by Run
@@ -283,8 +283,8 @@ func (s *Sweeper) Run(ctx context.Context) {
 	}
 }
 
-// Sweep erases the personal data of abandoned holds in all events, and returns the number of those holds. A cluster
-// node that is unreachable learns of the erasure from the other nodes later.
+// Sweep erases the personal data of abandoned holds in all events, and the addressees that are due. It returns their number. A
+// cluster node that is unreachable learns of the erasure from the other nodes later.
 func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
 	began := time.Now()
 	events, err := s.Client.FindEvents(ctx, holdfast.EventFilter{InMemory: true}, client.AllowStale())
@@ -308,7 +308,8 @@ func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
 	if err = errors.Join(failures...); err == nil {
 		s.sweptAtMs.Store(began.UnixMilli())
 	}
-	return erased, err
+	addressees, addresseeErr := s.sweepAddressees(ctx)
+	return erased + addressees, errors.Join(err, addresseeErr)
 }
 
 // erase fails unless at least one node has confirmed the erasure. The others learn of it from that node.

@@ -22,7 +22,7 @@ func (v *Vault) EventsOf(ctx context.Context, c *client.Client, mail email.Addre
 	}
 	organizations := []string{q.Organization}
 	if q.Organization == "" {
-		if organizations, err = sellers(ctx, c, opts); err != nil {
+		if organizations, err = Sellers(ctx, c, opts...); err != nil {
 			return nil, err
 		}
 	}
@@ -70,8 +70,8 @@ func (v *Vault) EventsToErase(ctx context.Context, c *client.Client, mail email.
 	return slices.CompactFunc(events, func(a, b holdfast.EventRef) bool { return a.ID == b.ID }), nil
 }
 
-// sellers returns the organizations that have had orders.
-func sellers(ctx context.Context, c *client.Client, opts []conn.ReadOption) (all []string, _ error) {
+// Sellers returns the organizations that have had orders.
+func Sellers(ctx context.Context, c *client.Client, opts ...conn.ReadOption) (all []string, _ error) {
 	parts, err := conn.AskShards(ctx, c, query.Sellers, query.None{}, opts...)
 	for _, part := range parts {
 		all = append(all, part.Answer...)

@@ -3,6 +3,7 @@ package person
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -129,6 +130,15 @@ func (s Store) PersonKey(
 		return holdfast.PersonKey{}, conn.WithOp("get person key", err)
 	}
 	return k, nil
+}
+
+// IsErased reports whether the keys of a hold's personal data were destroyed.
+func (s Store) IsErased(ctx context.Context, hold holdfast.HoldID) (bool, error) {
+	_, err := s.PersonKey(ctx, hold, [holdfast.PersonSaltBytes]byte{})
+	if isErased := errors.Is(err, holdfast.ErrErased); isErased || errors.Is(err, holdfast.NotFound) {
+		return isErased, nil
+	}
+	return false, err
 }
 
 // mergeKeyAnswers combines the answers of several nodes. If any node has erased the key, it counts as erased.

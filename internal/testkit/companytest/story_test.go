@@ -452,6 +452,7 @@ func (t *transcript) workAtBoxOffice() {
 	call(t.support, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: invoice, Name: "Fatima Haddad-Berg"})
 	call(t.support, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: invoice, Email: "berg@example.org"})
 	call(t.support, organizer.AddNote, organizer.NoteRequest{OrderAction: invoice, Text: "Has asked us to erase her data."})
+	call(t.owner, organizer.PreviewErasure, refOf(invoice))
 	call(t.owner, organizer.EraseBuyer, refOf(invoice))
 	call(t.support, organizer.ListNotes, refOf(invoice))
 	call(t.support, organizer.EmailOrder, orderOf(t.Everything, company.InvoiceOpen))

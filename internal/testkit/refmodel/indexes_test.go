@@ -137,8 +137,8 @@ func indexedSums(bookings []fsm.Booking) totals {
 	return sums
 }
 
-// scannedSums is indexedSums from the event's receipts and orders.
-func scannedSums(stateView *fsm.StateView, id holdfast.EventID) totals {
+// scannedSums is indexedSums from the event's receipts and orders. Cluster version 1 counted exchanges and imports too.
+func scannedSums(stateView *fsm.StateView, id holdfast.EventID, countsAll bool) totals {
 	sums := totals{}
 	for x := range stateView.Receipts(id, 0, math.MaxInt64, func() {}) {
 		for _, share := range x.Shares {
@@ -152,10 +152,20 @@ func scannedSums(stateView *fsm.StateView, id holdfast.EventID) totals {
 		}
 	}
 	for o := range stateView.Orders(id) {
-		sums.add(1, quarterOf(o.SoldAt.UnixMilli()), "orders")
+		if o.SaleKind == holdfast.SoldElsewhere && !countsAll {
+			continue
+		}
+		if o.PurchaseID() == o.ID || countsAll {
+			sums.add(1, quarterOf(o.SoldAt.UnixMilli()), "orders")
+		}
 		for _, entry := range o.Entries {
 			tickets := count(entry.Parts, func(p holdfast.LedgerPart) bool {
-				return p.Kind == holdfast.PartTicket && !o.Tickets[p.Ticket-1].AddOn
+				if p.Kind != holdfast.PartTicket {
+					return false
+				}
+				ticket := o.Tickets[p.Ticket-1]
+				isExchange := entry.Kind == holdfast.LedgerExchange || entry.Kind == holdfast.LedgerSale && ticket.Continues != 0
+				return !ticket.AddOn && (countsAll || !isExchange)
 			})
 			if entry.Kind == holdfast.LedgerSale {
 				sums.add(int64(tickets), quarterOf(entry.At.UnixMilli()), "tickets")
@@ -174,7 +184,7 @@ func (d *driver) checkIndex(t *dice, stateView *fsm.StateView, e *modelEvent) {
 	if !ok {
 		return
 	}
-	must(t, "the sums in the index", indexedSums(bookings), scannedSums(stateView, e.id))
+	must(t, "the sums in the index", indexedSums(bookings), scannedSums(stateView, e.id, d.model.olderVersion == 1))
 	isListed := func(events query.Part[[]query.EventWithOrders], _ error) bool {
 		return slices.ContainsFunc(events.Answer, func(x query.EventWithOrders) bool { return x.ID == e.id })
 	}

@@ -48,7 +48,7 @@ func (d *driver) compareCold(t *dice, opened *fsm.Machine, cold *modelCold) {
 	defer stateView.Release()
 	for _, date := range cold.parcel.dates {
 		if sums := d.sumsOf(date); len(sums) > 0 {
-			must(t, "the sums of an offloaded event", sums, scannedSums(stateView, date.id))
+			must(t, "the sums of an offloaded event", sums, scannedSums(stateView, date.id, false))
 		}
 		if !d.model.onlyFollows {
 			compareOrders(t, stateView, date)

@@ -90,6 +90,7 @@ func Any(t *rapid.T) eventspec.Spec {
 	if rapid.Bool().Draw(t, "seller") {
 		s.Seller = eventspec.Seller{Name: text.Draw(t, "seller's name"), Address: text.Draw(t, "seller's address"),
 			TaxID: text.Draw(t, "tax id"), PayTo: text.Draw(t, "pay to"), InvoiceDays: rapid.Uint8().Draw(t, "invoice days")}
+		s.Seller.InvoiceYears = s.Seller.InvoiceDays / 8
 	}
 	s.Embed = rapid.SampledFrom([][]string{nil, {"any"}, {"https://*.a.example", "http://b.example:81"}}).
 		Draw(t, "embed")

@@ -55,6 +55,8 @@ const (
 	actionWebhook   = "hint"
 	// ActionTickets asks for the codes of an order's tickets.
 	ActionTickets = "tickets"
+	// ActionIsInvoice asks whether the documents of an order are invoices.
+	ActionIsInvoice = "is-invoice"
 	// ActionChangeEmail stores a new address for an order's buyer.
 	ActionChangeEmail = "change-email"
 )
@@ -121,6 +123,7 @@ type ForwardedResponse struct {
 	Pass         []byte       `json:"pass,omitempty"`
 
 	VoucherOfCode string `json:"voucher_of_code,omitempty"` // its holdfast.TicketID; empty if there is none
+	IsInvoice     bool   `json:"is_invoice,omitempty"`
 }
 
 func messageOf(a Attempt) attemptMessage {
@@ -197,6 +200,13 @@ func (c *ForwardedPayments) SignTickets(ctx context.Context, asked OrderRequest)
 	message := orderMessage{Event: uint32(asked.Event), Order: asked.Order.String(), Pass: asked.Pass, VoucherCode: asked.VoucherCode}
 	err = c.call(ctx, ActionTickets, message, &r)
 	return r, err
+}
+
+// IsInvoice reports whether the documents of an order have an addressee.
+func (c *ForwardedPayments) IsInvoice(ctx context.Context, event holdfast.EventID, order holdfast.OrderID) (bool, error) {
+	var answer ForwardedResponse
+	err := c.call(ctx, ActionIsInvoice, orderMessage{Event: uint32(event), Order: order.String()}, &answer)
+	return answer.IsInvoice, err
 }
 
 // ChangeEmail has a payment frontend call person.Vault.ChangeEmail. It is safe to repeat.

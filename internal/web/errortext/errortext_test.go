@@ -100,7 +100,7 @@ var forPrograms = []string{"payment_forged", "shop_key", "too_large"}
 // staffOutcomes lists the outcomes that only staff and programs can meet.
 var staffOutcomes = []holdfast.Outcome{
 	holdfast.OK, holdfast.CommandExpired, holdfast.CommandIDInFuture, holdfast.CommandReused, holdfast.EventChanged,
-	holdfast.SearchDeferred, holdfast.DecisionsFull, holdfast.NotesFull, holdfast.NoteUnknown, holdfast.BuyerStillNeeded,
+	holdfast.SearchDeferred, holdfast.DecisionsFull, holdfast.AddresseesFull, holdfast.NotesFull, holdfast.NoteUnknown, holdfast.BuyerStillNeeded,
 	holdfast.UpgradePending, holdfast.EventMigrated, holdfast.EventNotMigratable, holdfast.EventOffloaded,
 	holdfast.EventNotFinished, holdfast.EventConflict, holdfast.EventsFull, holdfast.ImagesFull, holdfast.UsersFull,
 	holdfast.NotAnOwner, holdfast.ProfileChanged, holdfast.InvitationUnknown, holdfast.WebhookUnknown,

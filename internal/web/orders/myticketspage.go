@@ -161,7 +161,7 @@ func myOrderView(p *server.PageRequest, link ticketLink, tickets []page.Ticket, 
 	order.Text = l.Text("Order {code}", "code", link.order.PurchaseCode().String())
 	for _, entry := range link.order.Entries {
 		if entry.Receipt != "" {
-			text := receipt.Heading(entry.Kind, entry.Receipt, receipt.IsInvoice(link.order.SaleKind, holder), l)
+			text := receipt.Heading(entry.Kind, entry.Receipt, person.IsInvoice(link.order.SaleKind, holder), l)
 			order.Files = append(order.Files, page.Link{Text: text, URL: link.receiptPath(entry.Receipt)})
 		}
 	}

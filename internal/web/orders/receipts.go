@@ -1,12 +1,17 @@
 package orders
 
 import (
+	"context"
+	"errors"
 	"net/http"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -15,9 +20,14 @@ import (
 
 // receiptLinks returns a link for each document. Those of a locked order ask for the proof of being the buyer.
 func (p *purchasePage) receiptLinks() (links []page.Link) {
-	for _, entry := range p.purchase.Receipts() {
+	entries := p.purchase.Receipts()
+	addressee := p.buyer
+	if len(entries) > 0 && addressee == (person.Person{}) && !p.isEdge() { // if this fails, so does the link
+		addressee, _ = p.addresseeOf(p.request.Request, &p.parts[0].order)
+	}
+	for _, entry := range entries {
 		part := &p.parts[entry.OrderIndex]
-		text := receipt.Heading(entry.Kind, entry.Receipt, receipt.IsInvoice(part.order.SaleKind, p.buyer), p.request.Locale)
+		text := receipt.Heading(entry.Kind, entry.Receipt, person.IsInvoice(part.order.SaleKind, addressee), p.request.Locale)
 		switch {
 		case !part.isLocked:
 			links = append(links, page.Link{Text: text, URL: part.receiptPath(entry.Receipt)})
@@ -37,7 +47,10 @@ func (s *Service) receiptsPDF(r *server.Request, order holdfast.Order) error {
 	if err != nil {
 		return err
 	}
-	buyer := s.personOf(r, order.ID.Hold())
+	buyer, err := s.addresseeOf(r, &order)
+	if err != nil {
+		return err
+	}
 	var file receipt.File
 	if err := r.InTurn(budget.PDF, func() (err error) {
 		file, err = s.cfg.Printer.Receipts(all, r.FormValue("number"), buyer, r.Language())
@@ -47,4 +60,45 @@ func (s *Service) receiptsPDF(r *server.Request, order holdfast.Order) error {
 	}
 	r.Writer.Header().Set("Content-Disposition", `attachment; filename="`+file.Name+`"`)
 	return r.Bytes(http.StatusOK, ticket.PDFType, file.Content)
+}
+
+var errInvoiceAtEdge = apierror.New(http.StatusForbidden, "invoice_by_email",
+	"an invoice cannot be downloaded here; it is attached to the email with your order, or ask the organizer for it")
+
+// addresseeOf returns the person to whom the documents of an order are addressed. An edge frontend may not learn names, so it
+// prints only receipts, which have none.
+func (s *Service) addresseeOf(r *server.Request, order *holdfast.Order) (none person.Person, _ error) {
+	if !s.isEdge() {
+		return person.Invoices{Client: s.cfg.Client, Vault: s.cfg.Persons}.Addressee(r.Context(), order)
+	}
+	isInvoice := false
+	err := s.Calls.Do(r.Context(), func(ctx context.Context) (err error) {
+		isInvoice, err = s.cfg.PaymentFrontends.IsInvoice(ctx, r.Event.Ref.ID, order.ID)
+		return err
+	})
+	switch {
+	case err != nil:
+		s.cfg.Log.Warn("no payment frontend has said whether an order has an invoice", "order", order.ID.String(), "err", err)
+		return none, &holdfast.Error{Kind: holdfast.Unavailable, Message: "the receipt cannot be shown right now; try again"}
+	case isInvoice:
+		return none, errInvoiceAtEdge
+	}
+	return none, nil
+}
+
+// isInvoiceForEdge also calls a document an invoice if its addressee is gone, so that it is not printed.
+func (s *Service) isInvoiceForEdge(r *server.Request) error {
+	asked, err := s.readForwarded(r)
+	if err != nil {
+		return err
+	}
+	order, err := s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, asked.Order)
+	if err != nil {
+		return err
+	}
+	addressee, err := s.addresseeOf(r, &order)
+	if err != nil && !errors.Is(err, holdfast.NotFound) {
+		return err
+	}
+	return r.JSON(http.StatusOK, checkout.ForwardedResponse{IsInvoice: err != nil || person.IsInvoice(order.SaleKind, addressee)})
 }

@@ -28,6 +28,7 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("POST "+checkout.ForwardingPath+checkout.ActionSubscribe, server.Forwarded, s.consentForEdge(s.subscribe))
 	routes.Add("POST "+checkout.ForwardingPath+checkout.ActionUnsubscribe, server.Forwarded, s.consentForEdge(s.unsubscribe))
 	routes.Add("POST "+checkout.ForwardingPath+checkout.ActionLeaveList, server.Forwarded, s.leaveListForEdge)
+	routes.Add("POST "+checkout.ForwardingPath+checkout.ActionIsInvoice, server.Forwarded, s.isInvoiceForEdge)
 	routes.Add("POST "+checkout.ForwardingPath+checkout.ActionChangeEmail, server.Forwarded, s.changeEmailForEdge)
 	routes.Add("GET /o/{order}", server.Visit, sharingReads(s.orStaffLink(s.orderPage, s.withTickets(s.ticketsPage))))
 	routes.Add("GET /o/{order}/tickets/{number}", server.Visit, s.withHeldTicket(s.changeTicketPage, verifyFirst))
