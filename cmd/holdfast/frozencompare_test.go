@@ -19,7 +19,7 @@ var ticketName = regexp.MustCompile(`\b[0-9A-Z]{7}-\d+\b`)
 // exception has two regular expressions: one for a part of a request's path, and one for the whole of what may differ.
 type exception struct{ request, subject string }
 
-// changingValues lists the paths of the values that also change without an upgrade.
+// changingValues lists the paths of the values that may change, most of them also without an upgrade.
 var changingValues = []exception{
 	// The log position of the read.
 	{``, `(\.items\.\d+)?\.index`},
@@ -31,6 +31,8 @@ var changingValues = []exception{
 	{`/api-keys$`, `.*\.last_used_at`},
 	// The link that staff get with an order lasts 15 minutes.
 	{`/organizer/.*order`, `(\.items\.\d+)?\.url`},
+	// Since v0.2.0, the link names the address instead of an order. checkUnsubscribeLinks uses the recorded one.
+	{`/mailing-list$`, `\.\d+\.unsubscribe_url`},
 	// A refusal keeps its status and its code, and may get other words.
 	{``, `\.error\.(message|text)`},
 }

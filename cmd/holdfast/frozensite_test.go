@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/internal/simulation/visitor"
 	"github.com/holdfast-db/holdfast/internal/testkit/tarball"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 )
 
 // This file opens the frozen site of every release with this build: see docs/internals/compatibility.md.
@@ -179,6 +181,7 @@ func (s *frozenSite) check() {
 			s.t.Errorf("the code %s at %s: verdict %q, want %q", scan.Code, scan.Event.Name, got, scan.Verdict)
 		}
 	}
+	s.checkUnsubscribeLinks()
 	s.checkLaterImports()
 	s.sellAndScan(s.facts.OnSale, bestSeats(1))
 	s.finishWork()
@@ -211,6 +214,23 @@ func (s *frozenSite) checkPages() {
 			s.t.Errorf("%s: status %d, want %d", want.Path, status, want.Status)
 		}
 		mustContain(s.t, fmt.Sprint(page), ticketName.FindAllString(fmt.Sprint(want.Body), -1)...)
+	}
+}
+
+// checkUnsubscribeLinks shows that the links in the release's mailing lists still take their addresses off.
+func (s *frozenSite) checkUnsubscribeLinks() {
+	for _, list := range s.facts.Answers {
+		if !strings.HasSuffix(list.Path, "/mailing-list") {
+			continue
+		}
+		for _, row := range list.Body.([]any) {
+			link := textAt(row, "unsubscribe_url")
+			path, token, _ := strings.Cut(link, "?t=")
+			webtest.NewBrowser(s.t).Form(&webtest.Frontend{URL: strings.TrimSuffix(s.url, "/")}, link, path, url.Values{"t": {token}}).
+				Want(http.StatusSeeOther)
+		}
+		list.Body = []any{}
+		s.compare([]recordedAnswer{list})
 	}
 }
 

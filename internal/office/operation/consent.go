@@ -33,7 +33,9 @@ func (c *Call) addRecordTo(out *organizer.Customer, buyer person.Person) error {
 	out.Consent = recordedConsent(&r)
 	out.EmailConfirmedAt = utcTime(r.ConfirmedMs)
 	out.EmailProblem = c.emailProblemOf(&r)
-	out.ConsentUnconfirmed = !r.IsSubscribed() && buyer.OwnConsent().AtMs > max(r.WithdrawnMs, r.ComplainedMs)
+	if ticked := buyer.OwnConsent(); ticked.Basis == person.Unconfirmed && !r.IsSubscribed() {
+		out.ConsentUnconfirmed = ticked.AtMs > max(r.WithdrawnMs, r.ComplainedMs)
+	}
 	return err
 }
 
