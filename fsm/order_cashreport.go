@@ -64,6 +64,12 @@ func (s *state) addSaleToCashReport(o *orderRecord, details *orderDetails, add f
 	counts := s.countsOfSale(o, new(s.saleEntry(o, details)))
 	sale := view.CashierTotal{Cashier: e.cashier(o.Cashier), By: o.Kind.String(), Orders: int(counts.Orders),
 		Tickets: int(counts.Tickets), SoldMinor: s.tendersOfSale(o, details)[o.tenderAtSale()]}
+	if minor, _ := s.paidByVouchers(details); minor == details.Quote.TotalMinor && minor > 0 {
+		sale.By = holdfast.ByVoucher.String()
+		sale.SoldMinor = minor
+	} else if minor > 0 {
+		add(o.SoldAtMs, view.CashierTotal{Cashier: sale.Cashier, By: holdfast.ByVoucher.String(), SoldMinor: minor})
+	}
 	add(o.SoldAtMs, sale)
 	for _, entry := range s.entriesOf(details) {
 		if unpaid := entry.Tenders[holdfast.TenderInvoice]; unpaid > 0 {

@@ -24,7 +24,8 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	if h.State == holdfast.HoldSold && !m.paysUnpaidOrder(h, c) {
 		return m.checkRepeatedSale(e, h, c)
 	}
-	if c.SaleKind != holdfast.SoldByPayment && h.State == holdfast.HoldHeld && m.state.expectedOf(h) != nil {
+	isOnline := c.SaleKind == holdfast.SoldByPayment || m.state.vouchersPayLink(h, c)
+	if !isOnline && h.State == holdfast.HoldHeld && m.state.expectedOf(h) != nil {
 		return m.state.expectedOf(h).refusalOfChange()
 	}
 	if m.isForChange(h.ID) {

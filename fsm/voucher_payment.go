@@ -139,6 +139,15 @@ func (s *state) voucherPart(h *holdRecord, totalMinor int64) int64 {
 	return totalMinor - rest
 }
 
+// vouchersPayLink reports whether a sale is that of a payment link whose vouchers leave nothing to pay.
+func (s *state) vouchersPayLink(h *holdRecord, c *command.Sell) bool {
+	if c.SaleKind != holdfast.SoldWithoutCharge || c.Promo != (holdfast.PromoCode{}) || h.State != holdfast.HoldHeld {
+		return false
+	}
+	link := s.paymentLinkOf(h)
+	return link != nil && s.voucherPart(h, link.Quote.TotalMinor) == link.Quote.TotalMinor
+}
+
 // appliedVouchers divides a voucherPart among the confirmed uses of a hold, the oldest first.
 func (e *event) appliedVouchers(hold holdfast.HoldID, partMinor int64) (all []holdfast.AppliedVoucher) {
 	uses, _ := e.voucherUsesOf(hold)

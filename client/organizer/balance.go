@@ -7,7 +7,7 @@ package organizer
 // that replaces it.
 type OrderPayment struct {
 	Number      uint16 `json:"number"` // from 1
-	Method      string `json:"method" jsonschema:"enum=online,enum=cash,enum=card,enum=transfer,enum=external"`
+	Method      string `json:"method" jsonschema:"enum=online,enum=cash,enum=card,enum=transfer,enum=external,enum=voucher"`
 	AmountMinor int64  `json:"amount_minor"` // negative in a reversal
 	At          string `json:"at"`
 	Author      string `json:"author,omitempty"` // who has taken or recorded it
@@ -18,6 +18,7 @@ type OrderPayment struct {
 	SurplusMinor   int64  `json:"surplus_minor,omitempty"`
 	ReturnedRefund bool   `json:"returned_refund,omitempty"` // the money is a refund that the buyer's bank has sent back
 	BookedOn       string `json:"booked_on,omitempty"`       // the date on the bank statement, such as 2027-01-11
+	Voucher        string `json:"voucher,omitempty"`         // the id of the gift voucher that has paid
 }
 
 // OrderRefund is money that goes back to the buyer by one method.
@@ -28,7 +29,7 @@ type OrderRefund struct {
 	// staff must retry it or pay it out. paid: the buyer has it. offset: a chargeback has returned the money instead. void: the
 	// payment never came.
 	State       string   `json:"state" jsonschema:"enum=due,enum=pending,enum=at_bank,enum=on_hold,enum=failed,enum=paid,enum=offset,enum=void"`
-	Method      string   `json:"method" jsonschema:"enum=online,enum=cash,enum=card,enum=transfer,enum=external"`
+	Method      string   `json:"method" jsonschema:"enum=online,enum=cash,enum=card,enum=transfer,enum=external,enum=voucher"`
 	AmountMinor int64    `json:"amount_minor"`
 	Tickets     []string `json:"tickets,omitempty"` // names; none for goodwill, and for the difference of an exchange
 	Payer       string   `json:"payer"`             // the order whose payment it comes from: this one, or a linked one
@@ -41,13 +42,15 @@ type OrderRefund struct {
 	Effect      string   `json:"effect,omitempty"` // of a failed refund, on the payer's event
 	// Why it has failed: the provider's error code, or account_disconnected.
 	Code string `json:"code,omitempty"`
+	// Until then, a pending refund waits for its buyer, who may take it as credit.
+	ChoiceUntil string `json:"choice_until,omitempty"`
 }
 
 // Payout is a part of a refund in a preview.
 type Payout struct {
 	Method      string `json:"method"`
 	AmountMinor int64  `json:"amount_minor"`
-	// The state that the refund would have. paid: you pay it out now. failed: after a chargeback, or without a payment account.
+	// The state that the refund would have. paid: you pay it out now, or it is credit. failed: after a chargeback, or without a payment account.
 	State string `json:"state"`
 }
 
@@ -103,4 +106,5 @@ type RefundPayout struct {
 	By         string `json:"by,omitempty" help:"cash, card or transfer, the default"`
 	Reference  string `json:"reference,omitempty" help:"the reference of your bank transfer; no account numbers"`
 	AtProvider string `json:"at_provider,omitempty" help:"for a pending refund whose account is disconnected, what Stripe shows: paid or unpaid"`
+	AsCredit   bool   `json:"as_credit,omitempty" help:"the buyer has asked for credit instead, which is emailed as a gift voucher"`
 }

@@ -72,12 +72,15 @@ type SellRequest struct {
 	AccessCode    string   `json:"access_code,omitempty" help:"the customer's access code, for its price type and allocation; it counts as one use"`
 	Hold          string   `json:"hold,omitempty" help:"an open hold to sell, instead of a selection"`
 
-	By        string `json:"by" help:"cash, card, invoice or complimentary"`
+	By        string `json:"by" help:"cash, card, invoice or complimentary; or voucher if vouchers pay for everything"`
 	Paid      bool   `json:"paid,omitempty" help:"the invoice is paid already; otherwise it is open"`
 	Reference string `json:"reference,omitempty" help:"such as an invoice's number; it is stored permanently, so leave out names"`
 	Discount
 	// TotalMinor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.
 	TotalMinor *int64 `json:"total_minor,omitempty" help:"sell only if the tickets cost this, such as 98.00"`
+	// Vouchers has the codes of gift vouchers. They pay first, and By is for the rest.
+	Vouchers []string `json:"vouchers,omitempty" cli:"-"`
+	DueMinor *int64   `json:"due_minor,omitempty" help:"sell only if vouchers leave this to pay, such as 48.00"`
 
 	Name    string   `json:"name,omitempty" cli:"-"`
 	Email   string   `json:"email,omitempty" cli:"-"`   // gets the tickets

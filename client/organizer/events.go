@@ -229,9 +229,10 @@ payment provider's limits, even if this command or a frontend stops. It cannot b
 // Cancellation cannot be undone.
 type Cancellation struct {
 	EventAction
-	AllDates bool   `json:"all_dates,omitempty" help:"also cancel the show's other published dates that have not started, with one email for each purchase"`
-	Text     string `json:"text,omitempty" help:"a custom message for the email, as plain text of at most 4000 bytes"`
-	Confirm  bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
+	AllDates   bool   `json:"all_dates,omitempty" help:"also cancel the show's other published dates that have not started, with one email for each purchase"`
+	CreditDays uint8  `json:"credit_days,omitempty" help:"let buyers choose credit for up to 14 days; then the money of the others goes back"`
+	Text       string `json:"text,omitempty" help:"a custom message for the email, as plain text of at most 4000 bytes"`
+	Confirm    bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }
 
 // GetProgress says how far the refunds and emails of a cancelled or changed event are.

@@ -40,6 +40,16 @@ type BoxOfficeHoldRequest struct {
 	PriceMinor    *int64   `json:"price_minor,omitempty" help:"what the customer chooses to pay for each ticket that has a price range, such as 15.00"`
 	DonationMinor *int64   `json:"donation_minor,omitempty" help:"what the customer donates on top, such as 5.00"`
 	AccessCode    string   `json:"access_code,omitempty" help:"the customer's access code, for its price type and allocation; it counts as one use"`
+	// Vouchers has the codes of gift vouchers that will pay for the hold, and RemoveVouchers the ids of those that no longer will.
+	Vouchers       []string `json:"vouchers,omitempty" cli:"-"`
+	RemoveVouchers []string `json:"remove_vouchers,omitempty" cli:"-"`
+}
+
+// HoldVoucher is a gift voucher that pays a part of a hold's amount.
+type HoldVoucher struct {
+	Voucher     string `json:"voucher"` // its id
+	AmountMinor int64  `json:"amount_minor"`
+	LeftMinor   int64  `json:"left_minor"` // what stays on it after the sale
 }
 
 // GetHold reads a hold. One that has expired or was released is refused.
@@ -105,6 +115,7 @@ type Hold struct {
 	State          string           `json:"state"`
 	Seats          []Seat           `json:"seats"`
 	Amount         holdfast.Money   `json:"amount"`
+	Vouchers       []HoldVoucher    `json:"vouchers,omitempty"`
 	RemainingMs    int64            `json:"remaining_ms"`
 	Attempt        holdfast.Attempt `json:"attempt,omitempty"`
 	Extended       bool             `json:"extended,omitempty"`

@@ -51,7 +51,7 @@ type Order struct {
 	EmailFailed bool `json:"email_failed,omitempty"`
 
 	Kind string `json:"kind"` // how it was sold; it never changes
-	// The payment methods after corrections: payment, cash, card, transfer, invoice or exchange; or else free or complimentary.
+	// The payment methods after corrections: payment, cash, card, transfer, invoice, voucher or exchange; or else free or complimentary.
 	PaidBy  []string         `json:"paid_by"`
 	Cashier string           `json:"cashier,omitempty"` // who sold it at the box office
 	Payment string           `json:"payment,omitempty"`

@@ -150,7 +150,8 @@ type RefundRequest struct {
 	KeepSeats   bool   `json:"keep_seats,omitempty" help:"block the seats instead of putting them on sale again"`
 	EvenIfUsed  bool   `json:"even_if_used,omitempty" help:"also refund tickets that have entered; the seats of guests who are inside are blocked"`
 	// How you have paid the money out yourself. The default is the payment method of a sale at the counter, and otherwise transfer.
-	By string `json:"by,omitempty" help:"you have paid it out yourself: cash, card or transfer"`
+	By       string `json:"by,omitempty" help:"you have paid it out yourself: cash, card or transfer"`
+	AsCredit bool   `json:"as_credit,omitempty" help:"the buyer has asked for credit instead of money, which is emailed as a gift voucher"`
 	// Who asked: buyer, the default, for whom the event's rules may keep fees; or organizer.
 	Reason string `json:"reason,omitempty" help:"who asked: buyer, the default, or organizer"`
 	// The reference of your own bank transfer or cash payment, without the buyer's name. The provider then refunds nothing.

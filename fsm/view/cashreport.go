@@ -10,7 +10,7 @@ import (
 // CashierTotal is what one cashier has sold and paid out with one payment method and one currency.
 type CashierTotal struct {
 	Cashier  string            `json:"cashier"` // as in holdfast.Order.Cashier
-	By       string            `json:"by"`      // cash, card, transfer, invoice or complimentary
+	By       string            `json:"by"`      // cash, card, transfer, invoice, voucher or complimentary
 	Currency holdfast.Currency `json:"currency"`
 	Orders   int               `json:"orders"`
 	Tickets  int               `json:"tickets"`

@@ -212,6 +212,10 @@ var accessTable = map[string]access{
 		signedIn: refused(403),
 		body:     details,
 	},
+	"GET /api/v1/holds/{hold}/vouchers": {stranger: refused(401), other: refused(403), signedIn: refused(403)},
+	"POST /api/v1/holds/{hold}/vouchers": {stranger: refused(401), other: refused(403), signedIn: refused(403),
+		body: checkouthttp.VoucherRequest{Code: "3333-3333-3333-3333"}},
+	"DELETE /api/v1/holds/{hold}/vouchers/{voucher}": {stranger: refused(401), other: refused(403), signedIn: refused(403)},
 	confirmPayment: {stranger: refused(401), other: refused(403), signedIn: refused(403)},
 	"GET /api/v1/orders/{order}": {
 		stranger: refused(401),
@@ -247,6 +251,8 @@ var accessTable = map[string]access{
 	"DELETE /api/v1/orders/{order}/tickets/{number}/transfer": onlyWithOrderLink,
 	"POST /api/v1/orders/{order}/tickets/{number}/return":     onlyWithOrderLink,
 	"DELETE /api/v1/orders/{order}/tickets/{number}/return":   onlyWithOrderLink,
+	"POST /api/v1/orders/{order}/credit":                      onlyWithOrderLink,
+	"DELETE /api/v1/orders/{order}/credit":                    onlyWithOrderLink,
 	"POST /api/v1/orders/{order}/verification":                onlyWithOrderLink,
 	"POST /api/v1/orders/{order}/changes":                     onlyWithOrderLink,
 	"DELETE /api/v1/orders/{order}/changes/{change}":          onlyWithOrderLink,
@@ -353,6 +359,7 @@ var accessTable = map[string]access{
 		signedIn: refused(404),
 		form:     noFields,
 	},
+	"POST /o/{order}/credit": {stranger: refused(401), other: refused(404), signedIn: refused(404), form: noFields},
 	"POST /o/{order}/return": {
 		stranger: refused(401),
 		other:    refused(404),
@@ -440,6 +447,12 @@ var accessTable = map[string]access{
 	"POST /webhooks/stripe":                everybody(refused(400)),
 	"POST /webhooks/stripe/{organization}": everybody(refused(404)), // it has no account
 	"POST " + checkout.ForwardingPath + "{action}": {
+		stranger: refused(401),
+		other:    refused(401),
+		signedIn: refused(401),
+		body:     paymentOf,
+	},
+	"POST " + checkout.ForwardingPath + checkout.ActionVouchers: {
 		stranger: refused(401),
 		other:    refused(401),
 		signedIn: refused(401),

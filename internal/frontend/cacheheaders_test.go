@@ -142,7 +142,7 @@ func TestCacheHeadersOfEveryRoute(t *testing.T) {
 	c := &cacheAudit{Cluster: g, buyer: webtest.NewBrowser(t), forever: map[string][]byte{}, stored: map[string]bool{}}
 	c.buyer.Header = http.Header{"Origin": {embeddingSite}, "Accept-Language": {"de"}}
 	s := c.frontend()
-	c.placeholders = map[string]string{"{event}": "evening", "{hold}": "none", "{order}": "none", "{action}": "none",
+	c.placeholders = map[string]string{"{event}": "evening", "{hold}": "none", "{order}": "none", "{voucher}": "none", "{action}": "none",
 		"image":  strings.TrimPrefix(eventinfo.ImagePath(&spec), "/e/evening/"),
 		"{file}": c.buyer.Get(s, "/find").Find(`/static/(live-\w+\.js)`)}
 	for _, pattern := range []string{"GET /e/{event}", "GET /api/v1/events/{event}/queue"} {

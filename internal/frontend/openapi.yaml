@@ -328,6 +328,38 @@ paths:
       responses:
         "200": {description: The hold with its new total, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/holds/{hold}/vouchers:
+    parameters:
+      - {name: t, in: query, description: "The token of the hold's payment link, in place of its buyer", schema: {type: string}}
+      - {$ref: "#/components/parameters/hold"}
+    get:
+      operationId: getVouchers
+      summary: What gift vouchers pay of a hold, and what is left to pay
+      responses:
+        "200": {description: The quote, content: {application/json: {schema: {$ref: "#/components/schemas/Vouchers"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: postVoucher
+      summary: Let a gift voucher or credit pay for a hold; a payment under way is cancelled
+      description: >-
+        The voucher's balance is reserved until the hold is sold or ends. Repeating the request changes nothing. Every code that cannot
+        pay fails with 409 `voucher_unusable`, and counts as a wrong guess. The checkout then charges the rest at once, or sells the
+        hold if nothing is left.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/VoucherCode"}}}}
+      responses:
+        "200": {description: The new quote, content: {application/json: {schema: {$ref: "#/components/schemas/Vouchers"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/holds/{hold}/vouchers/{voucher}:
+    parameters:
+      - {name: t, in: query, description: "The token of the hold's payment link, in place of its buyer", schema: {type: string}}
+      - {$ref: "#/components/parameters/hold"}
+      - {name: voucher, in: path, required: true, description: Its id in the quote, schema: {type: string}}
+    delete:
+      operationId: deleteVoucher
+      summary: Take a gift voucher off a hold; a payment under way is cancelled
+      responses:
+        "200": {description: The new quote, content: {application/json: {schema: {$ref: "#/components/schemas/Vouchers"}}}}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/holds/{hold}/checkout:
     parameters:
       - {name: t, in: query, description: "The token of the hold's payment link, in place of its buyer", schema: {type: string}}
@@ -486,7 +518,9 @@ paths:
       - {$ref: "#/components/parameters/verification"}
     post:
       operationId: postReturn
-      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      parameters:
+        - {$ref: "#/components/parameters/idempotency"}
+        - {name: as_credit, in: query, description: "Email credit instead of refunding money, if the organizer sells vouchers", schema: {type: boolean}}
       summary: Return a ticket for resale
       description: Its seat goes on sale at once. The refund follows when the seat is sold again.
       responses:
@@ -497,6 +531,26 @@ paths:
       parameters: [{$ref: "#/components/parameters/idempotency"}]
       summary: Take a returned ticket back
       description: While another buyer holds the seat, it fails with 409 `seat_taken`.
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/credit:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+      - {$ref: "#/components/parameters/verification"}
+    post:
+      operationId: postCredit
+      summary: Take the purchase's open refunds as credit, whose code is emailed
+      description: >-
+        It takes the refunds that have `choice_until`, have failed, or are due at the box office. Without any, or if the organizer sells
+        no vouchers, it fails with 409 `credit_unavailable`. Repeating it changes nothing.
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: deleteCredit
+      summary: Decline credit, so that the refunds that wait for the choice are made now
       responses:
         "204": {description: Done}
         default: {$ref: "#/components/responses/Failure"}
@@ -1390,8 +1444,18 @@ components:
                 type: object
                 required: [text, amount_minor]
               type: array
-              description: they add up to the total
+              description: they add up to the total and the vouchers
             total: {$ref: '#/components/schemas/Money'}
+            vouchers:
+              items:
+                properties:
+                  id: {type: string, description: not its code}
+                  amount_minor: {type: integer, description: what it pays}
+                  left_minor: {type: integer, description: what stays on it after the sale}
+                type: object
+                required: [id, amount_minor, left_minor]
+              type: array
+              description: The gift vouchers of a hold. The total is what they leave to pay.
             fees_included_minor: {type: integer, description: 'The fees that the line items contain, without tax on top of them, and what the organizer calls them.'}
             fee_name: {type: string}
             tax_included_minor: {type: integer, description: The tax that the line items contain.}
@@ -1410,6 +1474,47 @@ components:
       type: object
       required: [quote]
       description: Checkout describes the started payment or, if the total is zero, the completed order.
+    VoucherCode:
+      properties:
+        code: {type: string, description: 'case, spaces and dashes do not count'}
+      additionalProperties: false
+      type: object
+      required: [code]
+      description: VoucherCode has the code of a gift voucher.
+    Vouchers:
+      properties:
+        quote:
+          properties:
+            line_items:
+              items:
+                properties:
+                  text: {type: string}
+                  date: {type: string, description: set only if a purchase has tickets for several dates; already translated}
+                  count: {type: integer, description: 'the number of tickets, which all have one price; 0 for other items'}
+                  amount_minor: {type: integer}
+                type: object
+                required: [text, amount_minor]
+              type: array
+              description: they add up to the total and the vouchers
+            total: {$ref: '#/components/schemas/Money'}
+            vouchers:
+              items:
+                properties:
+                  id: {type: string, description: not its code}
+                  amount_minor: {type: integer, description: what it pays}
+                  left_minor: {type: integer, description: what stays on it after the sale}
+                type: object
+                required: [id, amount_minor, left_minor]
+              type: array
+              description: The gift vouchers of a hold. The total is what they leave to pay.
+            fees_included_minor: {type: integer, description: 'The fees that the line items contain, without tax on top of them, and what the organizer calls them.'}
+            fee_name: {type: string}
+            tax_included_minor: {type: integer, description: The tax that the line items contain.}
+          type: object
+          required: [line_items, total]
+      type: object
+      required: [quote]
+      description: Vouchers has the price of a hold without a promotion code, and what its vouchers pay of that.
     ChangeRequest:
       properties:
         tickets: {items: {type: integer}, type: array, description: their numbers in the order; none for only add-ons}
@@ -1616,7 +1721,7 @@ components:
             properties:
               order: {type: string}
               number: {type: integer, description: from 1}
-              method: {type: string, enum: [online, cash, card, transfer, external]}
+              method: {type: string, enum: [online, cash, card, transfer, external, voucher]}
               amount_minor: {type: integer, description: negative in a reversal}
               at: {type: string}
               author: {type: string, description: who has taken or recorded it}
@@ -1626,6 +1731,7 @@ components:
               surplus_minor: {type: integer, description: The part of the amount that was not due. It has become a refund.}
               returned_refund: {type: boolean, description: the money is a refund that the buyer's bank has sent back}
               booked_on: {type: string, description: 'the date on the bank statement, such as 2027-01-11'}
+              voucher: {type: string, description: the id of the gift voucher that has paid}
             type: object
             required: [order, number, method, amount_minor, at]
           type: array
@@ -1637,7 +1743,7 @@ components:
               id: {type: string, description: unique on the site}
               number: {type: integer}
               state: {type: string, enum: [due, pending, at_bank, on_hold, failed, paid, offset, void], description: 'due: staff must pay it out. pending and at_bank: the provider is making it. on_hold: it waits for a dispute. failed: staff must retry it or pay it out. paid: the buyer has it. offset: a chargeback has returned the money instead. void: the payment never came.'}
-              method: {type: string, enum: [online, cash, card, transfer, external]}
+              method: {type: string, enum: [online, cash, card, transfer, external, voucher]}
               amount_minor: {type: integer}
               tickets: {items: {type: string}, type: array, description: 'names; none for goodwill, and for the difference of an exchange'}
               payer: {type: string, description: 'the order whose payment it comes from: this one, or a linked one'}
@@ -1649,6 +1755,7 @@ components:
               reference: {type: string}
               effect: {type: string, description: 'of a failed refund, on the payer''s event'}
               code: {type: string, description: 'Why it has failed: the provider''s error code, or account_disconnected.'}
+              choice_until: {type: string, description: 'Until then, a pending refund waits for its buyer, who may take it as credit.'}
             type: object
             required: [order, id, number, state, method, amount_minor, payer, granted_at]
           type: array

@@ -77,6 +77,7 @@ var bodies = []namedBody{
 	{"Seat", present.SeatResponse{}}, {"TicketSeat", organizer.TicketSeat{}}, {"Ticket", organizer.Ticket{}},
 	{"Amounts", organizer.Amounts{}},
 	{"Hold", shop.HoldResponse{}}, {"Buyer", checkouthttp.CheckoutRequest{}}, {"Checkout", checkouthttp.CheckoutResponse{}},
+	{"VoucherCode", checkouthttp.VoucherRequest{}}, {"Vouchers", checkouthttp.VouchersResponse{}},
 	{"ChangeRequest", checkouthttp.ChangeRequest{}}, {"Change", checkouthttp.ChangeResponse{}},
 	{"ChangeConfirmation", checkouthttp.ChangeConfirmation{}},
 	{"Confirmation", checkouthttp.PaymentStatusResponse{}}, {"Order", orders.OrderResponse{}}, {"Tickets", orders.TicketsResponse{}},

@@ -2715,6 +2715,8 @@ components:
         price_minor: {type: integer, description: 'what the customer chooses to pay for each ticket that has a price range, such as 15.00'}
         donation_minor: {type: integer, description: 'what the customer donates on top, such as 5.00'}
         access_code: {type: string, description: 'the customer''s access code, for its price type and allocation; it counts as one use'}
+        vouchers: {items: {type: string}, type: array, description: 'vouchers has the codes of gift vouchers that will pay for the hold, and remove_vouchers the ids of those that no longer will.'}
+        remove_vouchers: {items: {type: string}, type: array}
       additionalProperties: false
       type: object
       description: BoxOfficeHoldRequest asks for seats for a customer of the box office.
@@ -2763,6 +2765,7 @@ components:
     Cancellation:
       properties:
         all_dates: {type: boolean, description: 'also cancel the show''s other published dates that have not started, with one email for each purchase'}
+        credit_days: {type: integer, description: let buyers choose credit for up to 14 days; then the money of the others goes back}
         text: {type: string, description: 'a custom message for the email, as plain text of at most 4000 bytes'}
         confirm: {type: boolean, description: 'confirm the change, which is needed if the event has orders'}
       additionalProperties: false
@@ -2778,7 +2781,7 @@ components:
     CashierTotal:
       properties:
         cashier: {type: string, description: as in holdfast.Order.cashier}
-        by: {type: string, description: 'cash, card, transfer, invoice or complimentary'}
+        by: {type: string, description: 'cash, card, transfer, invoice, voucher or complimentary'}
         currency: {type: string, pattern: '^[a-z]{3}$'}
         orders: {type: integer}
         tickets: {type: integer}
@@ -3536,7 +3539,7 @@ components:
         billing: {$ref: '#/components/schemas/Billing', description: if an invoice was asked for}
         email_failed: {type: boolean, description: An email to this address has bounced or was given up. Correcting the address or sending the tickets again clears it.}
         kind: {type: string, description: how it was sold; it never changes}
-        paid_by: {items: {type: string}, type: array, description: 'The payment methods after corrections: payment, cash, card, transfer, invoice or exchange; or else free or complimentary.'}
+        paid_by: {items: {type: string}, type: array, description: 'The payment methods after corrections: payment, cash, card, transfer, invoice, voucher or exchange; or else free or complimentary.'}
         cashier: {type: string, description: who sold it at the box office}
         payment: {type: string}
         attempt: {type: integer}
@@ -3718,6 +3721,7 @@ components:
         state: {type: string}
         seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
         amount: {$ref: '#/components/schemas/Money'}
+        vouchers: {items: {$ref: '#/components/schemas/HoldVoucher'}, type: array}
         remaining_ms: {type: integer}
         attempt: {type: integer}
         extended: {type: boolean}
@@ -3753,6 +3757,14 @@ components:
       additionalProperties: false
       type: object
       description: HoldRequest asks for seats for a buyer.
+    HoldVoucher:
+      properties:
+        voucher: {type: string, description: its id}
+        amount_minor: {type: integer}
+        left_minor: {type: integer, description: what stays on it after the sale}
+      type: object
+      required: [voucher, amount_minor, left_minor]
+      description: HoldVoucher is a gift voucher that pays a part of a hold's amount.
     HolderEmail:
       properties:
         subject: {type: string, description: one line of at most 150 bytes}
@@ -4150,7 +4162,7 @@ components:
         billing: {$ref: '#/components/schemas/Billing', description: if an invoice was asked for}
         email_failed: {type: boolean, description: An email to this address has bounced or was given up. Correcting the address or sending the tickets again clears it.}
         kind: {type: string, description: how it was sold; it never changes}
-        paid_by: {items: {type: string}, type: array, description: 'The payment methods after corrections: payment, cash, card, transfer, invoice or exchange; or else free or complimentary.'}
+        paid_by: {items: {type: string}, type: array, description: 'The payment methods after corrections: payment, cash, card, transfer, invoice, voucher or exchange; or else free or complimentary.'}
         cashier: {type: string, description: who sold it at the box office}
         payment: {type: string}
         attempt: {type: integer}
@@ -4207,7 +4219,7 @@ components:
     OrderPayment:
       properties:
         number: {type: integer, description: from 1}
-        method: {type: string, enum: [online, cash, card, transfer, external]}
+        method: {type: string, enum: [online, cash, card, transfer, external, voucher]}
         amount_minor: {type: integer, description: negative in a reversal}
         at: {type: string}
         author: {type: string, description: who has taken or recorded it}
@@ -4217,6 +4229,7 @@ components:
         surplus_minor: {type: integer, description: The part of the amount that was not due. It has become a refund.}
         returned_refund: {type: boolean, description: the money is a refund that the buyer's bank has sent back}
         booked_on: {type: string, description: 'the date on the bank statement, such as 2027-01-11'}
+        voucher: {type: string, description: the id of the gift voucher that has paid}
       type: object
       required: [number, method, amount_minor, at]
       description: OrderPayment is money that the buyer has paid.
@@ -4225,7 +4238,7 @@ components:
         id: {type: string, description: unique on the site}
         number: {type: integer}
         state: {type: string, enum: [due, pending, at_bank, on_hold, failed, paid, offset, void], description: 'due: staff must pay it out. pending and at_bank: the provider is making it. on_hold: it waits for a dispute. failed: staff must retry it or pay it out. paid: the buyer has it. offset: a chargeback has returned the money instead. void: the payment never came.'}
-        method: {type: string, enum: [online, cash, card, transfer, external]}
+        method: {type: string, enum: [online, cash, card, transfer, external, voucher]}
         amount_minor: {type: integer}
         tickets: {items: {type: string}, type: array, description: 'names; none for goodwill, and for the difference of an exchange'}
         payer: {type: string, description: 'the order whose payment it comes from: this one, or a linked one'}
@@ -4237,6 +4250,7 @@ components:
         reference: {type: string}
         effect: {type: string, description: 'of a failed refund, on the payer''s event'}
         code: {type: string, description: 'Why it has failed: the provider''s error code, or account_disconnected.'}
+        choice_until: {type: string, description: 'Until then, a pending refund waits for its buyer, who may take it as credit.'}
       type: object
       required: [id, number, state, method, amount_minor, payer, granted_at]
       description: OrderRefund is money that goes back to the buyer by one method.
@@ -4443,7 +4457,7 @@ components:
       properties:
         method: {type: string}
         amount_minor: {type: integer}
-        state: {type: string, description: 'The state that the refund would have. paid: you pay it out now. failed: after a chargeback, or without a payment account.'}
+        state: {type: string, description: 'The state that the refund would have. paid: you pay it out now, or it is credit. failed: after a chargeback, or without a payment account.'}
       type: object
       required: [method, amount_minor, state]
       description: Payout is a part of a refund in a preview.
@@ -4662,7 +4676,7 @@ components:
       properties:
         order: {type: string}
         number: {type: integer, description: from 1}
-        method: {type: string, enum: [online, cash, card, transfer, external]}
+        method: {type: string, enum: [online, cash, card, transfer, external, voucher]}
         amount_minor: {type: integer, description: negative in a reversal}
         at: {type: string}
         author: {type: string, description: who has taken or recorded it}
@@ -4672,6 +4686,7 @@ components:
         surplus_minor: {type: integer, description: The part of the amount that was not due. It has become a refund.}
         returned_refund: {type: boolean, description: the money is a refund that the buyer's bank has sent back}
         booked_on: {type: string, description: 'the date on the bank statement, such as 2027-01-11'}
+        voucher: {type: string, description: the id of the gift voucher that has paid}
       type: object
       required: [order, number, method, amount_minor, at]
       description: PurchasePayment is a payment, with the order in which it has its number.
@@ -4681,7 +4696,7 @@ components:
         id: {type: string, description: unique on the site}
         number: {type: integer}
         state: {type: string, enum: [due, pending, at_bank, on_hold, failed, paid, offset, void], description: 'due: staff must pay it out. pending and at_bank: the provider is making it. on_hold: it waits for a dispute. failed: staff must retry it or pay it out. paid: the buyer has it. offset: a chargeback has returned the money instead. void: the payment never came.'}
-        method: {type: string, enum: [online, cash, card, transfer, external]}
+        method: {type: string, enum: [online, cash, card, transfer, external, voucher]}
         amount_minor: {type: integer}
         tickets: {items: {type: string}, type: array, description: 'names; none for goodwill, and for the difference of an exchange'}
         payer: {type: string, description: 'the order whose payment it comes from: this one, or a linked one'}
@@ -4693,6 +4708,7 @@ components:
         reference: {type: string}
         effect: {type: string, description: 'of a failed refund, on the payer''s event'}
         code: {type: string, description: 'Why it has failed: the provider''s error code, or account_disconnected.'}
+        choice_until: {type: string, description: 'Until then, a pending refund waits for its buyer, who may take it as credit.'}
       type: object
       required: [order, id, number, state, method, amount_minor, payer, granted_at]
       description: PurchaseRefund is a refund, with the order in which it has its number.
@@ -4862,6 +4878,7 @@ components:
         by: {type: string, description: 'cash, card or transfer, the default'}
         reference: {type: string, description: the reference of your bank transfer; no account numbers}
         at_provider: {type: string, description: 'for a pending refund whose account is disconnected, what Stripe shows: paid or unpaid'}
+        as_credit: {type: boolean, description: 'the buyer has asked for credit instead, which is emailed as a gift voucher'}
       additionalProperties: false
       type: object
       description: RefundPayout names a refund by its number or its id, and says how it was paid.
@@ -4907,6 +4924,7 @@ components:
         keep_seats: {type: boolean, description: block the seats instead of putting them on sale again}
         even_if_used: {type: boolean, description: also refund tickets that have entered; the seats of guests who are inside are blocked}
         by: {type: string, description: 'How you have paid the money out yourself. The default is the payment method of a sale at the counter, and otherwise transfer.'}
+        as_credit: {type: boolean, description: 'the buyer has asked for credit instead of money, which is emailed as a gift voucher'}
         reason: {type: string, description: 'Who asked: buyer, the default, for whom the event''s rules may keep fees; or organizer.'}
         manual_reference: {type: string, description: 'The reference of your own bank transfer or cash payment, without the buyer''s name. The provider then refunds nothing.'}
         command_id: {type: string, description: 'retry a command whose outcome is unknown, if it had no idempotency key'}
@@ -5298,7 +5316,7 @@ components:
         donation_minor: {type: integer, description: 'what the customer donates on top, such as 5.00'}
         access_code: {type: string, description: 'the customer''s access code, for its price type and allocation; it counts as one use'}
         hold: {type: string, description: 'an open hold to sell, instead of a selection'}
-        by: {type: string, description: 'cash, card, invoice or complimentary'}
+        by: {type: string, description: 'cash, card, invoice or complimentary; or voucher if vouchers pay for everything'}
         paid: {type: boolean, description: the invoice is paid already; otherwise it is open}
         reference: {type: string, description: 'such as an invoice''s number; it is stored permanently, so leave out names'}
         discount_percent: {type: string, description: 'take this percentage off the prices, such as 12.5'}
@@ -5306,6 +5324,8 @@ components:
         promo: {type: string, description: a promo code of the event; it counts as one use}
         without_fees: {type: boolean, description: leave out the fees of the online shop}
         total_minor: {type: integer, description: 'total_minor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.'}
+        vouchers: {items: {type: string}, type: array, description: 'vouchers has the codes of gift vouchers. They pay first, and by is for the rest.'}
+        due_minor: {type: integer, description: 'sell only if vouchers leave this to pay, such as 48.00'}
         name: {type: string}
         email: {type: string, description: gets the tickets}
         billing: {$ref: '#/components/schemas/Billing', description: the addressee of the invoice}

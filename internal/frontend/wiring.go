@@ -243,6 +243,8 @@ func (s *Server) buildShop() {
 		Now:              cfg.Now,
 	})
 	s.checkout = checkouthttp.New(checkouthttp.Config{
+		PaymentFrontends: cfg.PaymentFrontends,
+
 		Client:    cfg.Client,
 		Secret:    cfg.Secret,
 		Events:    s.events,

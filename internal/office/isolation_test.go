@@ -114,6 +114,7 @@ var plainTypes = []reflect.Type{reflect.TypeFor[holdfast.QueueSecret](), reflect
 	reflect.TypeFor[organization.EncryptedSecret](), reflect.TypeFor[[holdfast.PersonSaltBytes]byte](),
 	reflect.TypeFor[holdfast.Trait](), reflect.TypeFor[holdfast.Traits](), reflect.TypeFor[holdfast.BankEntryID](),
 	reflect.TypeFor[holdfast.TransferID](), reflect.TypeFor[[8]byte](), // an import takes only new transfers of its own event; digests
+	reflect.TypeFor[holdfast.VoucherUseID](),                                                                            // it is looked up within one event, or one voucher
 	reflect.TypeFor[holdfast.ScanID](), reflect.TypeFor[command.ImportID](), reflect.TypeFor[holdfast.IdempotencyKey]()} // each event has its own
 
 // aim makes every field of v that names an object name the tenant's. It returns the types of those fields, and of the fields

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -66,12 +67,16 @@ func saleCommand(a *cli.App) (*command, *organizer.SellRequest) {
 	name := c.Flags().Bool("name", false, "read only the customer's name from standard input")
 	answers := c.Flags().String("answers", "", "file with the answers to the event's questions")
 	billing := c.Flags().String("billing", "", "file with the addressee of the invoice")
+	vouchers := c.Flags().String("vouchers", "", "file with the codes of gift vouchers that pay first, one on each line")
 	pdf := addTicketFlags(c)
 	c.run = func() (err error) {
 		if _, err := ticket.ParsePaper(pdf.paper); err != nil { // before anything is sold
 			return err
 		}
 		if in.Billing, err = readBilling(c, *billing); err != nil {
+			return err
+		}
+		if in.Vouchers, err = readVoucherCodes(c, *vouchers); err != nil {
 			return err
 		}
 		if *answers != "" {
@@ -111,6 +116,31 @@ func readCustomer(c *command, sale *organizer.SellRequest, withEmail bool) error
 		return c.usage("--email: standard input has no address")
 	}
 	return nil
+}
+
+// readVoucherCodes returns nil if path is empty.
+func readVoucherCodes(c *command, path string) (codes []string, _ error) {
+	if path == "" {
+		return nil, nil
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, c.usage("--vouchers: %v", err)
+	}
+	defer func() { _ = file.Close() }() // it is only read
+	text, err := io.ReadAll(io.LimitReader(file, 1<<10))
+	if err != nil {
+		return nil, c.usage("--vouchers: %v", err)
+	}
+	for line := range strings.Lines(string(text)) {
+		if code := strings.TrimSpace(line); code != "" {
+			codes = append(codes, code)
+		}
+	}
+	if len(codes) == 0 {
+		return nil, c.usage("--vouchers: the file has no code")
+	}
+	return codes, nil
 }
 
 // readBilling returns nil if path is empty.

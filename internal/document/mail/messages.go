@@ -34,6 +34,7 @@ type messageView struct {
 	ContactEmail string
 	LineItems    []lineItemView
 	Total        string
+	ByVouchers   string // what gift vouchers have paid of the first sale; may be empty
 	HasNewTotal  bool   // the total is no longer that of the first sale
 	TaxIncluded  string // empty means none
 	TaxName      string

@@ -225,6 +225,9 @@ func (v *messageView) addBill(data *messageData) {
 		bill = data.purchase.Bill(tr)
 		v.HasNewTotal = bill.Total != data.purchase.Summaries[0].Amount
 		v.Order = data.purchase.Code.String()
+		if minor := data.purchase.Summaries[0].VouchersMinor(); minor > 0 && !v.HasNewTotal {
+			v.ByVouchers = tr.Money(data.Money(minor))
+		}
 		if data.purchase.IsPaidElsewhere() {
 			return
 		}

@@ -24,6 +24,9 @@ func payment(p holdfast.OrderPayment) organizer.OrderPayment {
 	out := organizer.OrderPayment{Number: p.Number, Method: p.Method.String(), AmountMinor: p.AmountMinor,
 		At: formatTime(p.At), Author: apikey.AuthorLabel(p.Author), Reference: p.Reference, Corrects: p.Corrects,
 		Reversed: p.Reversed, SurplusMinor: p.SurplusMinor, ReturnedRefund: p.IsReturnedRefund}
+	if p.Method == holdfast.ByVoucher {
+		out.Voucher = p.Voucher.String()
+	}
 	if !p.BookedOn.IsZero() {
 		out.BookedOn = p.BookedOn.UTC().Format(time.DateOnly)
 	}
@@ -45,6 +48,9 @@ func refund(o *holdfast.Order, r holdfast.Refund) organizer.OrderRefund {
 		Reference: r.Reference, Code: r.Code, Payer: cmp.Or(r.Payer, o.ID).String(), Payment: r.Payment, Surplus: r.IsSurplus}
 	if !r.PaidAt.IsZero() {
 		out.PaidAt = formatTime(r.PaidAt)
+	}
+	if !r.ChoiceUntil.IsZero() {
+		out.ChoiceUntil = formatTime(r.ChoiceUntil)
 	}
 	if r.Effect != 0 {
 		out.Effect = r.Effect.String()

@@ -30,7 +30,16 @@ var saleKindNames = map[holdfast.SaleKind]string{
 	holdfast.SoldByExchange:    "exchange",
 	holdfast.SoldByTransfer:    "transfer",
 	holdfast.SoldAsCredit:      "credit",
+	holdfast.SoldByVoucher:     "voucher",
 	holdfast.SoldElsewhere:     "imported",
+}
+
+// kindOf also calls it a sale by voucher if vouchers have left nothing for staff to take.
+func kindOf(o *holdfast.Order) string {
+	if o.Amount.AmountMinor > 0 && o.VouchersMinor() == o.Amount.AmountMinor {
+		return saleKindNames[holdfast.SoldByVoucher]
+	}
+	return saleKindNames[o.SaleKind]
 }
 
 // Basics returns the part of an order that its buyer sees too, without the URL.
@@ -71,7 +80,7 @@ func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.Transfer
 		Buyer:         o.Buyer.String(),
 		Name:          buyer.Name,
 		Email:         buyer.Email.String(),
-		Kind:          saleKindNames[o.SaleKind],
+		Kind:          kindOf(o),
 		PaidBy:        o.PaidBy(),
 		EmailFailed:   o.EmailFailed,
 		Cashier:       apikey.AuthorLabel(o.Cashier),

@@ -14,8 +14,10 @@ import (
 // Bill is the price of a hold or a purchase, as buyers and staff see it. Texts are in English; pass them to
 // locale.Locale.Text.
 type Bill struct {
-	LineItems []LineItem     `json:"line_items"` // they add up to the total
+	LineItems []LineItem     `json:"line_items"` // they add up to the total and the vouchers
 	Total     holdfast.Money `json:"total"`
+	// The gift vouchers of a hold. The total is what they leave to pay.
+	Vouchers []VoucherItem `json:"vouchers,omitempty"`
 	// The fees that the line items contain, without tax on top of them, and what the organizer calls them.
 	FeesIncludedMinor int64  `json:"fees_included_minor,omitempty"`
 	FeeName           string `json:"fee_name,omitempty"`

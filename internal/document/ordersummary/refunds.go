@@ -1,6 +1,8 @@
 package ordersummary
 
 import (
+	"time"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
@@ -17,6 +19,8 @@ var (
 	paidOutText  = locale.Message("The organizer has paid {amount} back to you.")
 	transferText = locale.Message("The organizer will transfer {amount} back to the account that you paid from.")
 	pendingText  = locale.Message("We are refunding {amount} to your original payment method. That happens automatically.")
+	creditText   = locale.Message("You have got {amount} as credit for this organizer's events. Its code comes in a separate email.")
+	choiceText   = locale.Message("We will refund {amount} to your original payment method on {day}. Before that, your order's page lets you have it at once, or take it as credit instead.")
 
 	refundTexts = map[holdfast.RefundState]string{
 		holdfast.RefundIsPaid:    locale.Message("We have refunded {amount}. It can take a few days for the refund to appear on your statement."),
@@ -32,9 +36,16 @@ var (
 // RefundNotes describes some refunds in the language l. It leaves out those that have turned out to be unnecessary.
 func RefundNotes(refunds []holdfast.Refund, currency holdfast.Currency, l *locale.Locale) (notes []RefundNote) {
 	sums := map[string]int64{}
+	var choiceUntil time.Time
 	for _, r := range refunds {
 		text := refundTexts[r.State]
-		if r.State == holdfast.RefundIsPaid && r.Method != holdfast.Online {
+		switch {
+		case r.Method == holdfast.ByVoucher:
+			text = creditText
+		case !r.ChoiceUntil.IsZero():
+			text = choiceText
+			choiceUntil = r.ChoiceUntil
+		case r.State == holdfast.RefundIsPaid && r.Method != holdfast.Online:
 			text = paidOutText
 		}
 		state := r.State
@@ -48,7 +59,7 @@ func RefundNotes(refunds []holdfast.Refund, currency holdfast.Currency, l *local
 		sums[text] += r.AmountMinor
 	}
 	for i, note := range notes {
-		notes[i].Text = l.Text(note.Text, "amount", l.Money(holdfast.Money{AmountMinor: sums[note.Text], Currency: currency}))
+		notes[i].Text = l.Text(note.Text, "day", l.Day(choiceUntil.UTC()), "amount", l.Money(holdfast.Money{AmountMinor: sums[note.Text], Currency: currency}))
 	}
 	return notes
 }

@@ -119,6 +119,9 @@ func paymentTexts(r *holdfast.Receipt, isInvoice bool, l *locale.Locale) (senten
 	if r.CreditMinor > 0 {
 		add(l.Text("Credit for your exchanged tickets: {amount}.", "amount", l.Money(money(r.CreditMinor))))
 	}
+	if minor := paidByVouchers(r); minor > 0 {
+		add(l.Text("Paid by gift voucher: {amount}.", "amount", l.Money(money(minor))))
+	}
 	switch {
 	case r.DueMinor > 0 && r.PaidMinor > 0:
 		add(l.Text("We have received {amount} so far.", "amount", l.Money(money(r.PaidMinor))))
@@ -139,12 +142,22 @@ func paymentTexts(r *holdfast.Receipt, isInvoice bool, l *locale.Locale) (senten
 	return sentences
 }
 
+func paidByVouchers(r *holdfast.Receipt) (minor int64) {
+	for _, share := range r.Shares {
+		if share.Tender == holdfast.TenderVoucher {
+			minor += share.GrossMinor
+		}
+	}
+	return minor
+}
+
 // tenderTexts lacks a refund that is due, whose method is not known yet.
 var tenderTexts = map[holdfast.Tender]string{
 	holdfast.TenderOnline:   locale.Message("Online"),
 	holdfast.TenderInvoice:  locale.Message("By invoice"),
 	holdfast.TenderExchange: locale.Message("Exchange"),
 	holdfast.TenderTransfer: locale.Message("Bank transfer"),
+	holdfast.TenderVoucher:  locale.Message("Gift voucher"),
 	holdfast.TenderCash:     locale.Message("Cash"),
 	holdfast.TenderCard:     locale.Message("Card at the box office"),
 }

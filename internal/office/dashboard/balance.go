@@ -15,7 +15,8 @@ import (
 // This file has the payments and refunds on an order's page, and the forms that record what staff have done about them.
 
 var methodTexts = map[holdfast.PaymentMethod]string{holdfast.Online: "Online", holdfast.InCash: "Cash",
-	holdfast.ByCard: "Card terminal", holdfast.ByBankTransfer: "Bank transfer", holdfast.External: "Outside the shop"}
+	holdfast.ByCard: "Card terminal", holdfast.ByBankTransfer: "Bank transfer", holdfast.External: "Outside the shop",
+	holdfast.ByVoucher: "Gift voucher"}
 
 // MethodText returns the label of a payment method.
 func (req *request) MethodText(method holdfast.PaymentMethod) string { return methodTexts[method] }
@@ -41,6 +42,7 @@ func (req *request) Payouts(all []organizer.Payout) (sentences []string) {
 			"paid cash":      "Pay %s out in cash: it appears in today's cash report.",
 			"paid card":      "Pay %s out on your card terminal: it appears in today's cash report.",
 			"paid transfer":  "Send %s by bank transfer yourself: the shop only records it.",
+			"paid voucher":   "The buyer gets %s as credit, by email. Without an address, print it from the order's page.",
 			"pending online": "The payment provider refunds %s.",
 			"on_hold online": "The refund of %s waits until the dispute is decided.",
 			"failed online": "The payment provider cannot refund %s: the payment was charged back, or the payment " +
@@ -57,7 +59,7 @@ func (req *request) Payouts(all []organizer.Payout) (sentences []string) {
 // PayoutMethod returns the method by which staff pay out a previewed refund themselves, or "".
 func (req *request) PayoutMethod(all []organizer.Payout) string {
 	for _, p := range all {
-		if p.State == holdfast.RefundIsPaid.String() {
+		if p.State == holdfast.RefundIsPaid.String() && p.Method != holdfast.ByVoucher.String() {
 			return p.Method
 		}
 	}
@@ -106,8 +108,9 @@ func correctPayment(req *request, id holdfast.OrderID) (string, error) {
 }
 
 func payOutRefund(req *request, id holdfast.OrderID) (string, error) {
+	by, isCredit := req.payoutChoice()
 	return "Recorded: the buyer has been refunded.", call(req, organizer.PayOutRefund, organizer.RefundPayout{
-		OrderAction: req.orderAction(id), Refund: req.PostFormValue("refund"), By: req.PostFormValue("by"),
+		OrderAction: req.orderAction(id), Refund: req.PostFormValue("refund"), By: by, AsCredit: isCredit,
 		Reference: req.PostFormValue("reference")})
 }
 

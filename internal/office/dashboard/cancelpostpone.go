@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -127,8 +128,15 @@ func (d *Dashboard) cancel(req *request) error {
 		Text:        req.PostFormValue("cancel-text"),
 		AllDates:    req.PostFormValue("all-dates") != "",
 	}
+	if text := req.PostFormValue("credit-days"); text != "" {
+		days, err := strconv.ParseUint(text, 10, 8)
+		if err != nil {
+			return req.refuseOnDatePage(apierror.Invalid("credit-days", "give 0 to %d days; nothing was cancelled", holdfast.CreditChoiceDaysMax))
+		}
+		in.CreditDays = uint8(days)
+	}
 	page := announcePage{Path: "cancel", Question: "Cancel the event?", Button: "Cancel and refund all orders",
-		Form: req.fields("cancel-text", "all-dates")}
+		Form: req.fields("cancel-text", "all-dates", "credit-days")}
 	success := "The event is cancelled."
 	if in.AllDates {
 		page.Question = "Cancel all coming dates of the show?"

@@ -24,11 +24,11 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 		OnlyDonation:    req.PostFormValue("only_donation") != "",
 		KeepSeats:       req.PostFormValue("resell") == "",
 		ManualReference: strings.TrimSpace(req.PostFormValue("reference")),
-		By:              req.PostFormValue("by"),
 		EvenIfUsed:      req.PostFormValue("used") != "",
 		ExpectedMinor:   req.shownMinor("expected"),
 		ExpectedMethod:  req.PostFormValue("paid_out"),
 	}
+	refund.By, refund.AsCredit = req.payoutChoice()
 	if req.PostFormValue("fees") != "" {
 		refund.Reason = holdfast.RefundOrganizer.String()
 	}

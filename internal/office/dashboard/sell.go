@@ -125,8 +125,9 @@ func (req *request) renderSell(refused error) (err error) {
 			return err
 		}
 		page.Sold = new(req.orderView(o))
-		if given, _ := strconv.ParseInt(req.FormValue("given"), 10, 64); given >= max(o.Amount.AmountMinor, 1) {
-			page.Change = &holdfast.Money{AmountMinor: given - o.Amount.AmountMinor, Currency: o.Amount.Currency}
+		due := o.Amount.AmountMinor - o.VouchersMinor()
+		if given, _ := strconv.ParseInt(req.FormValue("given"), 10, 64); given >= max(due, 1) {
+			page.Change = &holdfast.Money{AmountMinor: given - due, Currency: o.Amount.Currency}
 		}
 	}
 	return req.renderStatus(status, "sell", page)
@@ -385,6 +386,7 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 	}
 	change.SeatIndexes = seats
 	change.AccessCode = req.PostFormValue("access_code")
+	req.addVoucherChanges(&change)
 	change.AddOns = map[string]int{}
 	for _, x := range req.AddOns(*h) {
 		if count, err := strconv.Atoi(req.PostFormValue(x.Field)); err == nil && count != x.Count {
@@ -419,6 +421,9 @@ func (d *Dashboard) completeSale(req *request) error {
 	if req.PostFormValue("hold") == "" {
 		return req.redirectWithError("/sell", apierror.Invalid("", "the basket is empty; nothing was sold"))
 	}
+	if req.typedVoucher() != "" { // the cashier must see what it leaves to pay
+		return d.changeBasket(req)
+	}
 	h, err := req.basket()
 	if err != nil {
 		return err
@@ -429,6 +434,7 @@ func (d *Dashboard) completeSale(req *request) error {
 		Hold:          req.PostFormValue("hold"),
 		By:            req.PostFormValue("by"),
 		TotalMinor:    &total,
+		DueMinor:      req.shownMinor("due"),
 		Reference:     req.PostFormValue("reference"),
 		Name:          req.PostFormValue("name"),
 		Email:         req.PostFormValue("email"),
@@ -457,7 +463,7 @@ func (d *Dashboard) completeSale(req *request) error {
 	next := req.sellQuery()
 	if text := strings.TrimSpace(req.PostFormValue("cash")); text != "" && sale.By == holdfast.SoldForCash.String() {
 		given, err := holdfast.ParseMoney(strings.Replace(text, ",", ".", 1), req.Event.Spec.Currency)
-		if err != nil || given.AmountMinor < total {
+		if err != nil || given.AmountMinor < *cmp.Or(sale.DueMinor, &total) {
 			return req.renderSell(
 				apierror.Invalid("cash", "the cash must be an amount, and not less than the total; nothing was sold"))
 		}

@@ -1,13 +1,16 @@
 package operation
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -36,7 +39,10 @@ func init() {
 		if err != nil {
 			return err
 		}
-		return c.send(&command.CancelEvent{Confirm: in.Confirm, Text: text, AllDates: in.AllDates})
+		if err := c.checkCredit("credit_days", in.CreditDays > 0); err != nil {
+			return err
+		}
+		return c.send(&command.CancelEvent{Confirm: in.Confirm, Text: text, AllDates: in.AllDates, CreditDays: in.CreditDays})
 	}, showEvent)
 
 	handle(organizer.PreviewPostponement, func(c *Call, in *organizer.Postponement) (organizer.Announcement, error) {
@@ -77,19 +83,27 @@ func init() {
 	})
 	handle(organizer.PreviewCancellation, func(c *Call, in *organizer.Cancellation) (organizer.Announcement, error) {
 		change := "The sale closes permanently, and every order is refunded, including fees."
+		if err := cmp.Or((&command.CancelEvent{CreditDays: in.CreditDays}).Validate(), c.checkCredit("credit_days", in.CreditDays > 0)); err != nil {
+			return organizer.Announcement{}, err
+		}
+		var choiceUntil time.Time
+		if in.CreditDays > 0 {
+			choiceUntil = c.now().AddDate(0, 0, int(in.CreditDays))
+			change += " Buyers who have paid online can choose credit until " + locale.English.Day(choiceUntil.UTC()) + ". Then the others get their money."
+		}
 		if c.Event.Waitlisted > 0 {
 			change += " The people on the waitlist get your text too."
 		}
 		pretend := func(s *eventspec.Spec, o *holdfast.Order) error {
 			s.Status = eventspec.StatusCancelled
-			return c.pretendRefund(o)
+			return c.pretendRefund(o, choiceUntil)
 		}
 		return c.announcement(holdfast.NotificationEventCancelled, query.AffectedRequest{AllDates: in.AllDates}, change, in.Text, pretend)
 	})
 }
 
 // pretendRefund asks the shard what the cancellation of its event would refund, and writes that into o.
-func (c *Call) pretendRefund(o *holdfast.Order) error {
+func (c *Call) pretendRefund(o *holdfast.Order, choiceUntil time.Time) error {
 	preview, err := conn.Ask(c, c.Client, o.Event, query.RefundPreview,
 		command.Refund{Order: o.ID, Reason: holdfast.RefundOrganizer, EvenIfUsed: true})
 	if err != nil {
@@ -109,7 +123,11 @@ func (c *Call) pretendRefund(o *holdfast.Order) error {
 		}
 	}
 	for _, payout := range preview.Payouts {
-		o.Refunds = append(slices.Clip(o.Refunds), holdfast.Refund{State: payout.State, Method: payout.Method, AmountMinor: payout.AmountMinor})
+		refund := holdfast.Refund{State: payout.State, Method: payout.Method, AmountMinor: payout.AmountMinor}
+		if payout.State == holdfast.RefundIsPending {
+			refund.ChoiceUntil = choiceUntil
+		}
+		o.Refunds = append(slices.Clip(o.Refunds), refund)
 	}
 	return nil
 }

@@ -81,8 +81,11 @@ func payOutRefund(c *Call, in *organizer.RefundPayout) error {
 	if err := c.refuseFiled(o.ID, refund); err != nil {
 		return err
 	}
+	if err := c.checkCredit("as_credit", in.AsCredit); err != nil {
+		return err
+	}
 	return c.send(&command.MarkRefunded{Order: o.ID, Refund: refund.Number, Method: method,
-		Reference: strings.TrimSpace(in.Reference), AtProvider: atProvider})
+		Reference: strings.TrimSpace(in.Reference), AtProvider: atProvider, AsCredit: in.AsCredit})
 }
 
 // parseAtProvider reads what staff have found at the provider: see command.MarkRefunded.

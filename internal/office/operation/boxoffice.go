@@ -39,7 +39,7 @@ func notSold(field, format string, args ...any) error {
 }
 
 func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
-	by, err := holdfast.ParseStaffSaleKind(in.By)
+	by, err := parseSaleKind(in.By)
 	if err != nil {
 		return out, err
 	}
@@ -179,6 +179,14 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 			return err
 		}
 		sale.EmailHash = c.Vault.EmailHash(c.Event.Spec.Organization, customer.Email)
+	}
+	if by != holdfast.SoldComplimentary && !h.HasPaymentLink {
+		if sale.Amount, err = c.dueOf(in, h, sale.Amount); err != nil {
+			return err
+		}
+		if err := checkDue(in, sale.Amount); err != nil {
+			return err
+		}
 	}
 	if !isSold && !h.HasPaymentLink { // the shard refuses to sell a link's hold, which must keep its customer
 		if err := c.storeCustomer(h.ID, customer); err != nil {

@@ -41,9 +41,10 @@ func parseAccessCode(text string) holdfast.AccessCode {
 	return eventspec.AccessCodeOf(text)
 }
 
-// discountedQuote returns what an unsold hold costs with a discount.
+// discountedQuote returns what an unsold hold costs with a discount. Its Total includes what vouchers pay.
 func (c *Call) discountedQuote(hold holdfast.HoldID, d holdfast.Discount) (holdfast.Quote, error) {
 	quote, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Quote, query.QuoteRequest{Hold: hold, Discount: d})
+	quote.Total.AmountMinor += holdfast.VouchersMinor(quote.Vouchers)
 	hasPrice := quote.Refused == 0 || quote.Refused == holdfast.AmountTooSmall || quote.Refused == holdfast.PaymentsPaused
 	if err == nil && !hasPrice {
 		err = explainCode(&holdfast.Refusal{Op: "quote", Outcome: quote.Refused})

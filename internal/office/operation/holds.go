@@ -149,6 +149,13 @@ func holdAtBoxOffice(c *Call, in *organizer.BoxOfficeHoldRequest) (out organizer
 	}
 	request.Selections = append(request.Selections, Selections(&in.Selection)...)
 	h, err := c.Client.StaffHold(c, request)
+	if err == nil && len(in.Vouchers)+len(in.RemoveVouchers) > 0 {
+		err = c.changeVouchers(&h, in.Vouchers, in.RemoveVouchers)
+		if err != nil && in.Hold == "" && !retryNeedsHold(err) {
+			// If this fails too, the hold expires.
+			_ = c.Client.Release(c, client.HoldRef{Event: c.Event.EventRef, Hold: h.ID, Buyer: h.Buyer})
+		}
+	}
 	return c.showHold(h, explainCode(err))
 }
 
@@ -171,6 +178,7 @@ func (c *Call) showHold(h holdfast.Hold, err error) (organizer.Hold, error) {
 		State:          h.State.String(),
 		Seats:          seats,
 		Amount:         h.Total(), // what the customer pays
+		Vouchers:       holdVouchers(&h),
 		RemainingMs:    h.Remaining.Milliseconds(),
 		Attempt:        h.Attempt,
 		Extended:       h.Extended,

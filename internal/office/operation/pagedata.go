@@ -105,6 +105,7 @@ func readBasket(c *Call, in *pagedata.BasketRequest) (none holdfast.Hold, _ erro
 	quote, err := c.discountedQuote(h.ID, discount)
 	h.Tickets = quote.Tickets
 	h.OrderFee = quote.OrderFee
+	h.Vouchers = quote.Vouchers
 	return h, err
 }
 

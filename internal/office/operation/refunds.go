@@ -67,7 +67,10 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 		}
 	}
 	cmd := &command.Refund{Order: o.ID, Reason: holdfast.RefundBuyer, ManualReference: in.ManualReference,
-		EvenIfUsed: in.EvenIfUsed}
+		EvenIfUsed: in.EvenIfUsed, AsCredit: in.AsCredit}
+	if err := c.checkCredit("as_credit", in.AsCredit); err != nil {
+		return nil, err
+	}
 	if cmd.Method, err = holdfast.ParseManualMethod(in.By); err != nil {
 		return nil, err
 	}

@@ -42,6 +42,8 @@ var (
 	Payers = define[organizer.OrderRef, []Payer]("payers", organizer.SeatManagers)
 	// Basket reads an open hold of the box office. It is zero if there is none, or if that has ended or is sold.
 	Basket = define[BasketRequest, holdfast.Hold]("basket", organizer.SeatManagers)
+	// VoucherShop finds the shop whose vouchers pay for an event, and that issues its credit. It is 0 if there is none.
+	VoucherShop = define[organizer.EventRef, holdfast.EventID]("voucherShop", organizer.OrderReaders)
 	// File reads the file of an event, or of its show, as organizer.ExportEvent would write it.
 	File = define[organizer.EventRef, VersionedFile]("file", organizer.Owners)
 	// SavedPlan reads a seating plan of a saved venue. It takes no turn of the budget, so it can be called during one.

@@ -113,13 +113,15 @@ func Adjustments(f *view.Figures) (all []Adjustment) {
 	cash := f.RevenueOf(holdfast.TenderCash)
 	card := f.RevenueOf(holdfast.TenderCard)
 	transfers := f.RevenueOf(holdfast.TenderTransfer)
+	vouchers := f.RevenueOf(holdfast.TenderVoucher)
 	due := f.RevenueOf(holdfast.TenderRefundDue)
 	for _, a := range []Adjustment{
 		{"taken in cash", -cash},
 		{"taken on your own card terminal", -card},
 		{"taken by bank transfer", -transfers},
+		{"paid by gift voucher, less credit", -vouchers},
 		{"open invoices", -f.OpenInvoicesMinor},
-		{"paid outside the shop", cash + card + transfers + due + f.OpenInvoicesMinor - b.OutsideMinor},
+		{"paid outside the shop", cash + card + transfers + vouchers + due + f.OpenInvoicesMinor - b.OutsideMinor},
 		{"refunds for you to pay out", -due},
 		{"payments still processing", -b.CapturingMinor},
 		{"refunds not completed", b.PendingMinor},

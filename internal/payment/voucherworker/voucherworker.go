@@ -28,7 +28,7 @@ type Worker struct {
 // Handlers returns the handlers of both effects, together with others, which may be nil.
 func (w Worker) Handlers(others map[holdfast.EffectKind]paymentworker.EffectHandler) map[holdfast.EffectKind]paymentworker.EffectHandler {
 	w.Log = cmp.Or(w.Log, slog.New(slog.DiscardHandler))
-	all := map[holdfast.EffectKind]paymentworker.EffectHandler{holdfast.EffectVoucher: w.settle}
+	all := map[holdfast.EffectKind]paymentworker.EffectHandler{holdfast.EffectVoucher: w.settle, holdfast.EffectCredit: w.issueCredit}
 	maps.Copy(all, others)
 	return all
 }

@@ -37,6 +37,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/voucherworker"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/store/customer"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
@@ -163,7 +164,8 @@ func NewFullShop(t *testing.T, file string) *FullShop {
 	ctx := t.Context()
 	s := &FullShop{T: t, Bank: NewBank(g), Vault: person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.Client))}
 	s.Staff = operation.New(operation.Config{DataClient: g.Client, Vault: s.Vault, NoRateLimit: true,
-		PaymentLinkPath: Secrets.PaymentLinkPath}).AsOperator("acme")
+		PaymentLinkPath: Secrets.PaymentLinkPath,
+		Signer:          func(ctx context.Context) (*ticketcode.Signer, error) { return Secrets.TicketSigner(ctx, g.Client) }}).AsOperator("acme")
 	must(t, admin.Of(g.Client).PutOrganization(ctx, holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_sandbox"}}))
 	StaffCall(s, organizer.CreateEvent, organizer.EventFile{File: file})
 	for _, date := range StaffCall(s, organizer.ListDates, organizer.EventRef{Event: "first"}).Items {
@@ -340,6 +342,15 @@ func (s *FullShop) AtBank(id string, act sandbox.Act) {
 	must(s.T, s.Bank.Act(payment.Ref(o.Payment), act, sandbox.ActArguments{}))
 	_, err := s.Bank.worker.Reconcile(s.T.Context(), o.Event, paymentworker.ReconcileOptions{Repair: true})
 	must(s.T, err)
+}
+
+// WantReconciled fails the test if the provider and the shard differ on a payment of an event.
+func (s *FullShop) WantReconciled(event holdfast.EventRef) {
+	s.T.Helper()
+	result, err := s.Bank.worker.Reconcile(s.T.Context(), event, paymentworker.ReconcileOptions{})
+	if err != nil || len(result.Differences) > 0 {
+		s.T.Errorf("the reconciliation: %+v, %v", result, err)
+	}
 }
 
 // SetAccount tells the shard that the payment account is connected or not.

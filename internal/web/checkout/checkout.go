@@ -29,6 +29,8 @@ type Service struct {
 
 	newHolds cache.Cache[holdfast.HoldID, holdfast.BuyerID] // see ExpectCheckout
 	setUp    sync.Once
+
+	voucherShops cache.Cache[voucherShopKey, bool] // see HasVoucherShop
 }
 
 // ExpectCheckout notes a hold that this frontend has just granted. If its first checkout comes here too, the buyer's key is stored
@@ -94,7 +96,7 @@ type BuyerDetails struct {
 	OnPromoAccepted func()
 
 	Traits holdfast.Traits // without the card, which the payment provider tells later
-	// AllowFreeOrder is an optional callback, which Begin calls if there is nothing to pay. Its error refuses the order.
+	// AllowFreeOrder is an optional callback, which Begin calls if the order costs nothing. Its error refuses the order.
 	AllowFreeOrder func() error
 }
 
@@ -187,7 +189,7 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 		return ErrHoldChanged
 	}
 	if p.needsNewAttempt() {
-		if p.newQuote.Total.AmountMinor == 0 && p.details.AllowFreeOrder != nil {
+		if p.newQuote.Total.AmountMinor+p.newQuote.VouchersMinor() == 0 && p.details.AllowFreeOrder != nil {
 			if err := p.details.AllowFreeOrder(); err != nil {
 				return err
 			}
@@ -277,8 +279,7 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 	if p.payments == nil || !p.event.Spec().PaymentRules.Enabled() {
 		return ErrUnavailable
 	}
-	// Cards are authorised first and charged later. If other payment methods are enabled, they may charge at once.
-	p.request.CaptureMethod = p.payments.ProviderInfo().MethodsFor(p.event).CaptureMethod(p.newQuote.Total)
+	p.request.CaptureMethod = CaptureMethodOf(&p.newQuote, p.payments.ProviderInfo(), p.event)
 	if p.result.Hold.State == holdfast.HoldHeld {
 		err = p.startAttempt(ctx)
 	} else {

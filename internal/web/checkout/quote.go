@@ -41,7 +41,8 @@ func (s *Service) Quote(
 		}
 		q = &read
 	}
-	quote := billOf(event, q.Tickets, q.OrderFee, q.DonationMinor, q.Total)
+	quote := billOf(event, q.Tickets, q.OrderFee, q.DonationMinor, withVouchers(q.Total, q.Vouchers))
+	quote.PayWith(q.Vouchers)
 	if q.Refused != 0 && q.Refused != holdfast.HoldInPayment {
 		return quote, &holdfast.Refusal{Op: "quote", Outcome: q.Refused}
 	}
@@ -51,7 +52,9 @@ func (s *Service) Quote(
 // AmountDue returns the bill of a hold whose amount is already fixed: during a payment, and for an unpaid order. The hold
 // must come from GetHold.
 func AmountDue(event *eventcache.Event, h holdfast.Hold) ordersummary.Bill {
-	return billOf(event, h.Tickets, h.OrderFee, h.DonationMinor, h.Amount)
+	bill := billOf(event, h.Tickets, h.OrderFee, h.DonationMinor, withVouchers(h.Amount, h.Vouchers))
+	bill.PayWith(h.Vouchers)
+	return bill
 }
 
 // IsPromoError reports whether an error is about the promotion code.

@@ -147,16 +147,19 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 			return err
 		}
 	}
+	shown := quote
 	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
 		// The amount of the payment in progress differs from the new quote, for example because of a promotion code.
 		// Show the payment's amount.
-		v.Bill = present.Bill(p, checkout.AmountDue(p.Event, h))
+		shown = checkout.AmountDue(p.Event, h)
+		v.Bill = present.Bill(p, shown)
 	}
 	if payments := s.cfg.Accounts.For(p.Event); v.Total.AmountMinor > 0 && payments != nil {
-		v.Pay = payView(p, payments, h.Buyer, s.cfg.PublicURL+checkoutPath(p.Request), v.Total)
+		capture := checkout.CaptureMethodOf(&shown, payments.ProviderInfo(), p.Event)
 		if v.IsLinkOfChange {
-			v.Pay = payViewFor(p, payments, h.Buyer, v.Pay.ReturnURL, v.Total, holdfast.CaptureAutomatic)
+			capture = holdfast.CaptureAutomatic
 		}
+		v.Pay = payViewFor(p, payments, h.Buyer, s.cfg.PublicURL+checkoutPath(p.Request), v.Total, capture)
 		if v.State == page.CheckoutPaying {
 			// A payment is already in progress at the provider, so GetOrCreate returns it instead of making a new one.
 			form, err := payments.GetOrCreate(ctx, s.cfg.Checkout.CurrentAttempt(p.Event, h))
@@ -164,18 +167,20 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 			if errors.Is(err, checkout.ErrAttemptFailed) {
 				// The payment has failed. Show the checkout form again, so that the buyer can start a new payment.
 				v.State = page.CheckoutDetails
+				shown = quote
 				v.Bill = present.Bill(p, quote)
 			} else if err != nil {
 				s.cfg.Log.Warn("the checkout page cannot show the payment under way", "err", err)
 			}
 		}
 	}
+	s.addVoucherFields(p, &v, h, &shown)
 	if v.State == page.CheckoutDetails && !v.IsLinkOfChange {
 		v.Questions = questions(p, &v, draft)
-		if quote.Total.AmountMinor > 0 && s.cfg.Checkout.Vault != nil {
+		if v.Vouchers.Price.Total.AmountMinor > 0 && s.cfg.Checkout.Vault != nil {
 			v.Billing = billingFields(p, draft, v.Errors)
 		}
-		if quote.Total.AmountMinor == 0 && !hasPassedChallenge(p.Request, h.ID) {
+		if v.Vouchers.Price.Total.AmountMinor == 0 && !hasPassedChallenge(p.Request, h.ID) {
 			v.Challenge = s.cfg.Bots.View(p)
 		}
 	}
@@ -251,6 +256,15 @@ func (s *Service) checkoutFormOf(p *server.PageRequest, h holdfast.Hold) error {
 	if addOns := present.ChangedAddOns(p, p.PostForm, h.Seats); err == nil && len(addOns) > 0 {
 		h, err = s.cfg.Shop.SetAddOns(p, h, addOns)
 		changed = true
+	}
+	if err == nil {
+		var hasNewVouchers bool
+		h, hasNewVouchers, err = s.changeVouchersByForm(p, h)
+		changed = changed || hasNewVouchers
+	}
+	if checkout.IsVoucherUnusable(err) { // a redirect would lose the code, which may have one wrong letter
+		v.Vouchers = page.VoucherPayment{Typed: p.PostFormValue("voucher"), Error: p.ErrorText(err)}
+		return s.writeCheckout(p, v, h, draft)
 	}
 	action := p.PostFormValue("action")
 	if action == byTransfer {

@@ -11,6 +11,9 @@ import (
 func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("POST /api/v1/holds/{hold}/checkout", server.Visit, s.withHoldToPay(s.beginCheckout))
 	routes.Add("POST /api/v1/holds/{hold}/confirm", server.Visit, s.withHoldToPay(s.getPaymentStatus))
+	routes.Add("GET /api/v1/holds/{hold}/vouchers", server.Visit, s.withHoldToPay(s.getVouchers))
+	routes.Add("POST /api/v1/holds/{hold}/vouchers", server.Visit, s.withHoldToPay(s.postVoucher))
+	routes.Add("DELETE /api/v1/holds/{hold}/vouchers/{voucher}", server.Visit, s.withHoldToPay(s.deleteVoucher))
 	routes.Add("POST /api/v1/orders/{order}/pay", server.Visit, s.cfg.Orders.WithOrder(s.payAgain))
 	routes.Add("POST /api/v1/orders/{order}/confirm", server.Visit, s.cfg.Orders.WithOrder(s.getRepaymentStatus))
 
@@ -25,6 +28,7 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("POST "+accounts.WebhookPath, webhooks, s.webhook)
 	routes.Add("POST "+accounts.WebhookPathOf("{organization}"), webhooks, s.webhook)
 	routes.Add("POST "+checkout.ForwardingPath+"{action}", server.Forwarded, s.serveForwarded)
+	routes.Add("POST "+checkout.ForwardingPath+checkout.ActionVouchers, server.Forwarded, s.changeVouchersForEdge)
 	routes.Add("GET /e/{event}/checkout", server.Visit, server.Page(s.checkoutPage))
 	routes.Add("POST /e/{event}/checkout", server.Visit, server.Form(s.checkoutForm))
 	routes.Add("GET /e/{event}/checkout/transfer.png", server.Visit, s.transferImage)

@@ -41,6 +41,8 @@ type Config struct {
 	Bots     *botcheck.Checker
 	Traits   traits.Hasher
 
+	PaymentFrontends *checkout.ForwardedPayments // set on an edge frontend
+
 	PublicURL string
 	Payments  *overload.PaymentLimiter // counts the failed payments of each client network
 	Log       *slog.Logger

@@ -207,6 +207,7 @@ func (p *purchasePage) returnForm(date ordersummary.Date, parts []purchasePart) 
 				Until: eventinfo.Date(part.order.ReturnUntil.UnixMilli(), date.Spec, p.request.Locale)}
 		}
 		form.Refunds = form.Refunds || ordersummary.HasPaidForTickets(part.order.Balance)
+		form.OffersCredit = form.Refunds && p.offersCredit(part.request, &part.order)
 	}
 	return form
 }
@@ -240,6 +241,7 @@ var paymentTexts = map[holdfast.PaymentMethod]string{
 	holdfast.InCash:         locale.Message("Cash payment"),
 	holdfast.ByCard:         locale.Message("Card payment"),
 	holdfast.ByBankTransfer: locale.Message("Bank transfer"),
+	holdfast.ByVoucher:      locale.Message("Gift voucher"),
 	holdfast.External:       locale.Message("Payment"),
 }
 
@@ -259,7 +261,11 @@ func (p *purchasePage) transactions() (all []page.Transaction) {
 		switch r.State {
 		case holdfast.RefundIsOffset, holdfast.RefundIsVoid:
 		case holdfast.RefundIsPaid:
-			add(r.GrantedAt.UnixMilli(), locale.Message("Refund"), -r.AmountMinor)
+			text := locale.Message("Refund")
+			if r.Method == holdfast.ByVoucher {
+				text = locale.Message("Refund as credit")
+			}
+			add(r.GrantedAt.UnixMilli(), text, -r.AmountMinor)
 		default:
 			add(r.GrantedAt.UnixMilli(), locale.Message("Refund outstanding"), -r.AmountMinor)
 		}
@@ -287,7 +293,8 @@ func (p *purchasePage) addBuyersActions() {
 		}
 	}
 	mayReturn := slices.ContainsFunc(v.Dates, func(date page.OrderDate) bool { return date.Return != nil })
-	if v.IsPartlyHidden || mayReturn && !p.mayChange(r.Request, p.link) {
+	v.Credit = p.creditChoice()
+	if v.IsPartlyHidden || (mayReturn || v.Credit != nil) && !p.mayChange(r.Request, p.link) {
 		v.CannotVerify = !p.canEmailTickets()
 		if !v.CannotVerify {
 			v.Verify = p.link.verifyPath(0)

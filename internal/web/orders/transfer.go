@@ -89,6 +89,12 @@ func (s *Service) cancelTransfer(r *server.Request, t heldTicket) error {
 }
 
 func (s *Service) returnTicket(r *server.Request, t heldTicket) error {
+	switch asCredit, err := s.asksForCredit(r, &t.link.order); {
+	case err != nil:
+		return err
+	case asCredit:
+		return s.cfg.Client.ReturnTicketForCredit(r.Context(), t.request(r))
+	}
 	return s.cfg.Client.ReturnTicket(r.Context(), t.request(r))
 }
 

@@ -115,6 +115,7 @@ func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong m
 		}
 		v.Refund = present.Money(p, preview.AmountMinor)
 		v.Kept = present.Money(p, preview.KeptMinor)
+		v.OffersCredit = preview.AmountMinor > 0 && s.offersCredit(p.Request, &t.link.order)
 	}
 	status := http.StatusOK
 	if wrong != nil {

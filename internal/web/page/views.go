@@ -384,6 +384,7 @@ type CheckoutView struct {
 	Units     []holdfast.SeatIndex // of the hold, with its add-ons
 	ByBallot  bool                 // the phase is a ballot: the seats cannot be changed, and a buyer who gives them up gets no others
 	Bill
+	Vouchers  VoucherPayment
 	AddOns    []AddOn
 	Questions []QuestionGroup
 	Billing   []Question // the addressee of an invoice; nil if there is nothing to pay
@@ -511,6 +512,7 @@ type OrderView struct {
 	Bill                         // of what the buyer has now
 	Transactions   []Transaction // they add up to its total
 	Refunds        []RefundNote
+	Credit         *CreditChoice // nil unless some of them can become credit
 	WasCharged     bool
 	Receipts       []Link   // the PDFs of the receipt and the credit notes, oldest first
 	Reminder       []string // the sentences that ask for the payment of an open invoice
@@ -547,9 +549,10 @@ func (v OrderView) KeepUntilMs() (latest int64) {
 
 // ReturnForm returns the tickets of a postponed date.
 type ReturnForm struct {
-	Action  string
-	Until   string // the deadline in words
-	Refunds bool   // the buyer gets money
+	Action       string
+	Until        string // the deadline in words
+	Refunds      bool   // the buyer gets money
+	OffersCredit bool
 }
 
 // EndedTicket is a ticket that was refunded, exchanged or cancelled: see ordersummary.EndedTicket.

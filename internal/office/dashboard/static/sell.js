@@ -48,8 +48,9 @@ function show(next, sent) {
   map?.show(next.dataset.seats);
   old.replaceWith(next);
   if (focus) (next.querySelector(`[name="${focus}"]`) ?? field("count")).focus();
-  const total = document.getElementById("total");
+  const total = document.getElementById("total"), due = document.getElementById("due");
   document.getElementById("announce").textContent = total ? `Total ${total.textContent}` : "The basket is empty.";
+  if (due) document.getElementById("announce").append(`, left to pay ${due.textContent}`);
   rememberHold();
   showChange();
 }
@@ -64,7 +65,7 @@ function rememberHold() {
 
 function showChange() {
   if (!field("cash")) return;
-  const total = field("total").dataset.decimal, digits = total.split(".")[1]?.length ?? 0;
+  const total = field("due").dataset.decimal, digits = total.split(".")[1]?.length ?? 0;
   const rest = parseFloat(field("cash").value.replace(",", ".")) - total;
   document.getElementById("change").textContent = isNaN(rest)
     ? ""

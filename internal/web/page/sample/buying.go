@@ -107,6 +107,11 @@ func buying() []State {
 			v.Hold.Seats[0].OwnPrice = &page.PriceField{Field: "price-1", Value: "89.00", Min: euros(500), Max: euros(20000), HasSurcharge: true}
 			v.Donation = &page.DonationField{Purpose: "For our youth theatre"}
 		}),
+		checkout("vouchers", func(v *page.CheckoutView) {
+			v.Vouchers = page.VoucherPayment{Price: v.Bill, AsksForCode: true, Typed: "K7M3-QXA4", Error: "This code cannot be used.",
+				Applied: []page.AppliedVoucher{{ID: "a", Number: 1, Amount: euros(-5000)}, {ID: "b", Number: 2, Amount: euros(-12_750), Left: euros(40)}}}
+			v.Total = euros(50)
+		}),
 		checkout("price-types", func(v *page.CheckoutView) {
 			for i := range v.Hold.Seats {
 				v.Hold.Seats[i].PriceType = PriceTypes()[i].Name

@@ -114,6 +114,12 @@ func orders() []State {
 			v.Refunds = []page.RefundNote{{Text: "We have refunded €182.00."}}
 			end(v, "Refunded")
 		}),
+		order("credit-choice", func(v *page.OrderView) {
+			v.State = page.OrderCancelled
+			v.WasCharged = true
+			v.Dates = nil
+			v.Credit = &page.CreditChoice{Action: "/o/order/credit", Amount: euros(17_800), Waits: true}
+		}),
 		order("refund-failed", func(v *page.OrderView) {
 			v.State = page.OrderCancelled
 			v.Refunds = []page.RefundNote{{Text: "Your refund of €182.00 could not be sent.", IsStuck: true}}

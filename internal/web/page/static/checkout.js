@@ -118,10 +118,13 @@ if (repriced && form) {
   document.getElementById(repriced)?.focus({ preventScroll: true });
   const verdict = repriced.endsWith('promo') && $('.error, .tag', $('#promo').closest('.field'));
   if (verdict) announce(verdict.textContent);
+  if ($('#voucher-error')) announce($('#voucher-error').textContent);
   announce(t('Total: {total}', { total: $('#pay-total')?.textContent ?? t('Free') }));
 }
 
 form?.addEventListener('submit', async e => {
+  // A code that is typed but not applied counts too, and its answer shows what is left to pay.
+  if (e.submitter?.value.startsWith('voucher') || form.elements.voucher?.value.trim()) return void swapRepriced('voucher');
   if (['promo', 'prices'].includes(e.submitter?.value)) swapRepriced(document.activeElement.id || e.submitter.id);
   if (['promo', 'prices', 'time', 'edit', 'seats', 'transfer'].includes(e.submitter?.value)) return;
   if (amounts.some(input => input.value !== input.defaultValue)) return; // the answer shows the new total first
@@ -204,10 +207,10 @@ async function pay(secret, method) {
   showError(message || result.message);
 }
 
-$('#promo')?.addEventListener('keydown', e => {
+for (const id of ['promo', 'voucher']) $(`#${id}`)?.addEventListener('keydown', e => {
   if (e.key !== 'Enter') return;
   e.preventDefault();
-  $('#apply-promo').click();
+  $(`#apply-${id}`).click();
 });
 
 // In test mode, the card number and the list of test cases are two ways to choose the same thing.
