@@ -95,6 +95,7 @@ func TestTenantsAreApart(t *testing.T) {
 	unchanged("a route")
 	tr.tryNamesInOperations()
 	unchanged("a name in a request")
+	tr.tryVouchers()
 }
 
 // stateSeenBy returns all that the victim's owner can read.
@@ -114,7 +115,8 @@ var plainTypes = []reflect.Type{reflect.TypeFor[holdfast.QueueSecret](), reflect
 	reflect.TypeFor[organization.EncryptedSecret](), reflect.TypeFor[[holdfast.PersonSaltBytes]byte](),
 	reflect.TypeFor[holdfast.Trait](), reflect.TypeFor[holdfast.Traits](), reflect.TypeFor[holdfast.BankEntryID](),
 	reflect.TypeFor[holdfast.TransferID](), reflect.TypeFor[[8]byte](), // an import takes only new transfers of its own event; digests
-	reflect.TypeFor[holdfast.VoucherUseID](),                                                                            // it is looked up within one event, or one voucher
+	// The use of a voucher is looked up within one event, or one voucher.
+	reflect.TypeFor[holdfast.VoucherUseID](),
 	reflect.TypeFor[holdfast.ScanID](), reflect.TypeFor[command.ImportID](), reflect.TypeFor[holdfast.IdempotencyKey]()} // each event has its own
 
 // aim makes every field of v that names an object name the tenant's. It returns the types of those fields, and of the fields
@@ -216,6 +218,9 @@ func (tr *trial) tryCommand(kind command.Kind) {
 			if order, ok := cmd.(*command.ImportOrder); ok { // it names a new order
 				order.Order = holdfast.NewImportedOrderID(order.Order.Hold().Event(), time.Unix(7, 0), order.Order)
 			}
+			if mark, ok := cmd.(*command.MarkRefunded); ok && mark.AsCredit { // it names only an order
+				mark.Effect = 0
+			}
 			if hold, ok := cmd.(*command.StaffHold); ok { // it names either a hold or an order
 				hold.Change = command.OrderChange{}
 			}
@@ -283,7 +288,7 @@ func (tr *trial) tryCommand(kind command.Kind) {
 			reached = reached || answer(own) != want
 		}
 	}
-	if looksUp && !reached {
+	if looksUp && !reached && kind != command.KindFor[command.ChargeVoucher]() { // see tryVouchers
 		tr.Errorf("%s is answered alike for a tenant's own objects and for none, so this test shows nothing: "+
 			"give world.tenant an object that it acts on", kind)
 	}
@@ -393,6 +398,7 @@ func (tr *trial) tryRead(row *query.Row, own *tenant) {
 	case slices.Contains(named, reflect.TypeFor[eventspec.Spec]()): // the answer repeats the description
 	case gotKind != wantKind || !bytes.Equal(got, want):
 		tr.Errorf("%s tells acme's objects from none: %s %q, and %s %q", row.Name, gotKind, got, wantKind, want)
+	case row == query.Voucher.Row: // see tryVouchers
 	case slices.ContainsFunc(named, isLookedUp) && ownKind == wantKind && bytes.Equal(ofOwn, want):
 		tr.Errorf("%s is answered alike for a tenant's own objects and for none, so this test shows nothing", row.Name)
 	}
@@ -479,6 +485,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"refund":    {"1"},
 			"change":    {objectsOf.hold.String()},
 			"note":      {"1"},
+			"voucher":   {holdfast.TicketID{Order: objectsOf.order, Number: 1}.String()},
 			"entry":     {"0", "1"},
 			"$":         {""},
 		}

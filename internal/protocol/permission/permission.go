@@ -222,7 +222,7 @@ func checkVoucherOwner(caller Caller, d *command.Decoder, cmd []byte, organizati
 		return err
 	}
 	organization, err := organizationOf(c.(*command.UseVoucher).Voucher.Order.Event())
-	if err != nil {
+	if err != nil && !errors.Is(err, holdfast.NotFound) { // an unknown shop gets the same answer
 		return err
 	}
 	return CheckEvent(caller, organization)
