@@ -119,7 +119,7 @@ if (repriced && form) {
   const verdict = repriced.endsWith('promo') && $('.error, .tag', $('#promo').closest('.field'));
   if (verdict) announce(verdict.textContent);
   if ($('#voucher-error')) announce($('#voucher-error').textContent);
-  announce(t('Total: {total}', { total: $('#pay-total')?.textContent ?? t('Free') }));
+  announce(t('Total: {total}', { total: $('#pay-total, .vouchers tfoot td')?.textContent ?? t('Free') }));
 }
 
 form?.addEventListener('submit', async e => {
