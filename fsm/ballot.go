@@ -251,7 +251,7 @@ func (m *Machine) checkEntry(e *event, b *ballot, slot ballotEntrySlot, c *comma
 	if slot != 0 {
 		traits = b.entries.At(slot).Traits
 	}
-	outcome := m.askAhead(e, pathBallotWin, traitRules, gateRequest{traits: *traits.all(), tickets: count})
+	outcome := m.askAhead(e, pathBallotWin, traitRules, gateRequest{traits: *traits.all(), isOfEntry: true, tickets: count})
 	if outcome != holdfast.BuyerBanned && slot == 0 && b.entries.findMailbox(traits[holdfast.Mailbox]) != 0 {
 		return holdfast.MailboxHasEntry
 	}

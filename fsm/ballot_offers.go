@@ -174,7 +174,7 @@ func (m *Machine) planStillHolds(e *event) bool {
 // search has judged the seats and the size of the order.
 func (m *Machine) mayOffer(path gatePath, e *event, entry *ballotEntry) bool {
 	state, queued := m.queueStateOf(m.findBuyer(e, entry.Buyer))
-	request := gateRequest{rules: rulesOfPath[path] &^ ruleOrderLimit, buyer: entry.Buyer, traits: *entry.Traits.all(),
+	request := gateRequest{rules: rulesOfPath[path] &^ ruleOrderLimit, buyer: entry.Buyer, traits: *entry.Traits.all(), isOfEntry: true,
 		tickets: m.plan.tickets, wereSetAside: true}
 	return !m.isIDInUse(entry.ID.BallotOffer(e.id)) && !(queued && isFinal(state)) && m.askGate(e, request) == holdfast.OK
 }

@@ -227,7 +227,8 @@ func (m *Machine) sealEntry(b *ballot, dates []*event, slot ballotEntrySlot) {
 	data := b.entries.data(slot)
 	wish := &data.wish
 	entry := b.entries.Edit(slot)
-	outcome := m.gateAtClose(dates, gateRequest{buyer: entry.Buyer, traits: *entry.Traits.all(), tickets: wish.ticketCount()})
+	outcome := m.gateAtClose(dates, gateRequest{buyer: entry.Buyer, traits: *entry.Traits.all(), isOfEntry: true,
+		tickets: wish.ticketCount()})
 	entry.Excluded = outcome != holdfast.OK
 	switch outcome {
 	case holdfast.BuyerBanned:

@@ -162,6 +162,17 @@ func (m *Machine) exceedsMailboxLimit(e *event, r *gateRequest) bool {
 	return m.exceedsLimit(e, r, holdfast.Group{Kind: holdfast.Mailbox, Trait: r.traits[holdfast.Mailbox]})
 }
 
+// usesLimitOf reports whether another purchase of a group uses up the limit of a request. Anybody can type any address, so
+// such a purchase does not count against a buyer who has confirmed the mailbox. That gives a tout nothing: they could have typed
+// another address, and their browser and their card count as before.
+func (s *state) usesLimitOf(r *gateRequest, g holdfast.Group, p *purchaseRecord) bool {
+	isConfirmed := r.isOfEntry || r.traits[holdfast.ConfirmedMailbox] == g.Trait
+	if g.Kind != holdfast.Mailbox || !isConfirmed || s.clusterVersion < 2 {
+		return true
+	}
+	return p.Traits[holdfast.ConfirmedMailbox] == g.Trait
+}
+
 // exceedsLimit applies the limit per person to one mailbox or card. As a hold keeps what it has when the limit is lowered, a
 // person's only order always passes.
 func (m *Machine) exceedsLimit(e *event, r *gateRequest, g holdfast.Group) bool {
@@ -183,7 +194,7 @@ func (m *Machine) exceedsLimit(e *event, r *gateRequest, g holdfast.Group) bool 
 		others = m.state.ticketsInPurchase(&owned, r.order)
 	}
 	for p := range m.purchasesWithTrait(e, g) {
-		if p.First != owned.First {
+		if p.First != owned.First && m.state.usesLimitOf(r, g, p) {
 			others += m.state.ticketsInPurchase(p, 0)
 		}
 	}
@@ -198,7 +209,7 @@ func (m *Machine) exceedsTierLimit(e *event, r *gateRequest, g holdfast.Group) b
 		orders = s.ordersOfPurchase(s.orders.At(r.order))
 	}
 	for p := range m.purchasesWithTrait(e, g) {
-		if !slices.Contains(orders, p.First) {
+		if !slices.Contains(orders, p.First) && s.usesLimitOf(r, g, p) {
 			orders = append(orders, s.ordersOfPurchase(s.orders.At(p.First))...)
 		}
 	}

@@ -28,6 +28,7 @@ var withoutLaterFields = strings.NewReplacer(
 	" DonationMinor:0", "", " DonatedMinor:0", "", " Donations:{MaxMinor:0 Purpose:}", "",
 	" Vouchers:{Enabled:false ValidMonths:0}", "", " Voucher:<nil>", "",
 	" Voucher:"+holdfast.TicketID{}.String()+" VoucherUse:"+fmt.Sprint(holdfast.VoucherUseID{}), "",
+	" IsAssigned:false HasBounced:false", "",
 	" Payment:0 IsSurplus:false", "", " Vouchers:[]", "", " ChoiceUntil:"+time.Time{}.String(), "",
 	" Card:"+fmt.Sprint(holdfast.Trait{})+" Subject:", " Subject:",
 	" SurplusMinor:0 IsReturnedRefund:false BankEntry:"+fmt.Sprint(holdfast.BankEntryID{})+" BookedOn:"+time.Time{}.String(), "",

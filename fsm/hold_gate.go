@@ -136,6 +136,7 @@ type gateRequest struct {
 	network   holdfast.Trait // from which the request comes
 	countsFor holdfast.Trait // see holdRecord.Network
 	traits    holdfast.Traits
+	isOfEntry bool                // the traits are those of an entry in a ballot or a waitlist, whose mailbox is confirmed
 	givenCode holdfast.AccessCode // the one in the command
 
 	tickets uint32 // without add-ons

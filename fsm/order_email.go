@@ -102,6 +102,10 @@ func (m *Machine) reportBounce(c *command.ReportBounce) holdfast.Outcome {
 		return outcome
 	}
 	order := m.state.holds.At(hold).Order
+	if c.Friend != (holdfast.EmailHash{}) {
+		m.markAttendeeBounced(order, c.Friend, c.Reason)
+		return holdfast.OK
+	}
 	if m.state.purchaseOf(m.state.orders.At(order)).EmailRound != c.Round {
 		return holdfast.OK
 	}

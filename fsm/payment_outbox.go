@@ -292,6 +292,7 @@ func (m *Machine) deadLetter(slot effectSlot) {
 	if effect.isEmailToBuyer() {
 		m.markEmailFailed(effect.Order)
 	}
+	m.markFriendEmailFailed(effect)
 	m.scheduleEffect(slot)
 }
 

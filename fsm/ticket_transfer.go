@@ -28,14 +28,15 @@ func init() {
 // transferRecord is a transfer of a ticket to a friend. It is never deleted, so that transfers can be counted. The friend's
 // personal data is in state.persons, under the transfer's id. Its size is 64 bytes.
 type transferRecord struct {
-	ID                    holdfast.TransferID
-	EmailHash             holdfast.EmailHash
-	StartedMs, AcceptedMs int64        // wall clock
-	Version               uint32       // the ticket's version after it was accepted; 0: it never was
-	Older                 transferSlot // the order's previous transfer; 0: none
-	Person                personSlot   // the friend's data; derived, see personAt
-	Index                 uint8        // of the ticket in its order
-	State                 holdfast.TransferState
+	ID                     holdfast.TransferID
+	EmailHash              holdfast.EmailHash
+	StartedMs, AcceptedMs  int64        // wall clock
+	Version                uint32       // the ticket's version after it was accepted; 0: it never was
+	Older                  transferSlot // the order's previous transfer; 0: none
+	Person                 personSlot   // the friend's data; derived, see personAt
+	Index                  uint8        // of the ticket in its order
+	State                  holdfast.TransferState
+	IsAssigned, HasBounced bool // see holdfast.Transfer
 }
 
 // findTransfer returns the slot of the order's newest transfer that matches, or 0.
@@ -373,6 +374,8 @@ func (s *state) transferViews(details *orderDetails) (views []holdfast.Transfer)
 			EmailHash:  x.EmailHash,
 			StartedAt:  holdfast.WallTime(x.StartedMs),
 			AcceptedAt: holdfast.WallTime(x.AcceptedMs),
+			IsAssigned: x.IsAssigned,
+			HasBounced: x.HasBounced,
 		})
 	}
 	return views
@@ -414,4 +417,6 @@ func (x *transferRecord) fields(c *wire.Codec) {
 	wire.Uint(c, 5, &x.Version)
 	wire.Uint(c, 6, &x.Index)
 	wire.Uint(c, 7, &x.State)
+	c.Bool(8, &x.IsAssigned)
+	c.Bool(9, &x.HasBounced)
 }

@@ -101,7 +101,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 // request returns what the offer to an entry asks of the gate.
 func (r *waitlistEntry) request(buyer holdfast.BuyerID) gateRequest {
 	return gateRequest{rules: rulesOfPath[pathWaitlistOffer], buyer: buyer, traits: *r.Traits.all(), tickets: uint32(r.Count),
-		countsFor: r.Traits[holdfast.Network]}
+		countsFor: r.Traits[holdfast.Network], isOfEntry: true}
 }
 
 // isIDInUse reports whether a hold, a payment or personal data has the id that is meant for an offer.

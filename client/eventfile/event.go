@@ -78,6 +78,9 @@ type Event struct {
 	// Puts a name on each ticket, which the door's scanner shows for an ID check. Only staff can change it. Such tickets cannot
 	// be transferred, and resale is on.
 	Personalized bool `yaml:"personalized,omitempty"`
+	// Buyers can enter an email address for each ticket. After the payment that person gets the ticket and holds it, as after a
+	// transfer.
+	EmailAttendees bool `yaml:"email_attendees,omitempty"`
 	// When holders get the codes of their tickets. Without this block they get them at once.
 	TicketCodes TicketCodes `yaml:"ticket_codes,omitempty"`
 	// List of prices for different people, such as adult and child. Buyers choose one for each seat. The first type is
@@ -141,6 +144,7 @@ func (f *Event) links(spec any) []link {
 		{&f.Exchanges, &s.Exchanges},
 		{&f.Vouchers, &s.Vouchers},
 		{&f.Personalized, &s.Personalized},
+		{&f.EmailAttendees, &s.EmailsAttendees},
 		{&f.TicketCodes, s},
 		{&f.PriceTypes, &s.Prices.Types},
 		{&f.Accessible, &s.Accessible},

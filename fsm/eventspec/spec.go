@@ -70,6 +70,8 @@ type Spec struct {
 	// Personalized puts a name on each ticket, which the door checks and only staff can change. It overrides Transfers and
 	// Resale: see TransferRules, ResaleRules and AskedQuestions.
 	Personalized bool `cbor:"50,keyasint,omitzero"`
+	// EmailsAttendees lets a buyer enter an address for each ticket, whose owner holds it after the sale: see OnlineQuestions.
+	EmailsAttendees bool `cbor:"70,keyasint,omitzero"`
 	// DoorStaff has the email addresses of the users with the role check-in who work at the event. Empty means all of them.
 	DoorStaff []string `cbor:"51,keyasint,omitempty"`
 	// RenamedEntrances has the ids of those Entrances whose id is not just their name.

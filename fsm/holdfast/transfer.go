@@ -60,6 +60,9 @@ type Transfer struct {
 	StartedAt time.Time // by the shard's wall clock, like AcceptedAt
 	// AcceptedAt is zero if the transfer was never accepted.
 	AcceptedAt time.Time `cbor:",omitzero"`
+	// IsAssigned says that the friend is an attendee whom the buyer has named, and had nothing to accept. HasBounced says that the
+	// email with their ticket has failed, so the buyer may correct the address.
+	IsAssigned, HasBounced bool `cbor:",omitzero"`
 }
 
 // ExpiresAt returns the time from which the transfer can no longer be accepted.

@@ -414,6 +414,13 @@ var accessTable = map[string]access{
 	"POST /find/link":     {stranger: refused(403), other: refused(303), signedIn: refused(303), form: noFields},
 	"POST /find/sign-out": {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},
 
+	"POST /find/preferences":                                           {stranger: refused(403), other: refused(303), signedIn: refused(303), form: noFields},
+	"POST /o/{order}/tickets/{number}/attendee":                        {stranger: refused(401), other: refused(404), signedIn: refused(404), form: noFields},
+	"POST /api/v1/orders/{order}/tickets/{number}/attendee":            onlyWithOrderLink,
+	"POST " + checkout.ForwardingPath + checkout.ActionPreferences:     everybody(refused(401)),
+	"POST " + checkout.ForwardingPath + checkout.ActionCorrectAttendee: everybody(refused(401)),
+
+	"PUT /api/v1/my-tickets/preferences":   everybody(refused(401)),
 	"GET /api/v1/my-tickets":               everybody(refused(401)),
 	"POST /api/v1/my-tickets/sign-in/code": everybody(refused(400)),
 	"POST /api/v1/my-tickets/sign-in": {

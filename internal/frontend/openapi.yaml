@@ -407,6 +407,16 @@ paths:
       responses:
         "200": {description: The session, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerSession"}}}}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/my-tickets/preferences:
+    parameters: [{$ref: "#/components/parameters/organization"}]
+    put:
+      operationId: putPreferences
+      summary: Give or withdraw the customer's consent to marketing
+      security: [{customer: []}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SetPreferences"}}}}
+      responses:
+        "200": {description: The preferences, content: {application/json: {schema: {$ref: "#/components/schemas/Preferences"}}}}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/my-tickets:
     parameters:
       - {$ref: "#/components/parameters/organization"}
@@ -509,6 +519,20 @@ paths:
       description: Once the friend has accepted, it fails with 409 or 410.
       responses:
         "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/tickets/{number}/attendee:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/number"}
+      - {$ref: "#/components/parameters/link"}
+      - {$ref: "#/components/parameters/verification"}
+    post:
+      operationId: postAttendee
+      summary: Correct the address of an attendee whose email has bounced
+      description: The order's other tickets for that attendee go along. The buyer's own address takes them back.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Transfer"}}}}
+      responses:
+        "204": {description: The new address holds the tickets}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/orders/{order}/tickets/{number}/return:
     parameters:
@@ -1649,6 +1673,7 @@ components:
               transfer_pending_until_ms: {type: integer, description: A transfer to a friend is open until this time. The ticket stays valid until they accept.}
               can_transfer: {type: boolean, description: 'the event allows it now, and the ticket is unused'}
               can_return: {type: boolean, description: 'likewise, for resale'}
+              email_bounced: {type: boolean, description: The email to its attendee has failed. The buyer can correct the address.}
               apple_pass: {type: string, description: 'The links that add the ticket to a wallet, if the organizer offers that.'}
               google_pass: {type: string}
             type: object
@@ -1802,6 +1827,7 @@ components:
         email: {type: string}
         name: {type: string, description: of their latest order when they signed in}
         dates: {items: {$ref: '#/components/schemas/MyDate'}, type: array, description: 'The coming dates with the next first, and then the past ones with the latest first.'}
+        preferences: {$ref: '#/components/schemas/Preferences', description: missing while they cannot be read}
       type: object
       required: [email, dates]
       description: MyTickets is what a customer has from one organization.
@@ -1828,6 +1854,20 @@ components:
       type: object
       required: [id, token, url, held, tickets]
       description: MyOrder is an order of the customer, or one ticket that they hold in someone else's.
+    SetPreferences:
+      properties:
+        marketing: {type: boolean}
+      additionalProperties: false
+      type: object
+      required: [marketing]
+      description: SetPreferences gives or withdraws a customer's consent to marketing.
+    Preferences:
+      properties:
+        marketing: {type: boolean}
+        wording: {type: string, description: 'show it beside the box: it is stored as the proof of a consent'}
+      type: object
+      required: [marketing, wording]
+      description: Preferences says which emails a customer wants.
     DeviceLogin:
       properties:
         device: {type: string, description: opaque state that the client sends back while it waits}

@@ -85,6 +85,7 @@ var bodies = []namedBody{
 	{"Transfer", orders.TransferRequest{}}, {"Accept", orders.AcceptRequest{}}, {"Accepted", orders.AcceptResponse{}},
 	{"CustomerSignIn", orders.CustomerSignInRequest{}}, {"CustomerSession", orders.CustomerSessionResponse{}},
 	{"MyTickets", orders.MyTicketsResponse{}}, {"MyDate", orders.MyDateResponse{}}, {"MyOrder", orders.MyOrderResponse{}},
+	{"SetPreferences", orders.PreferencesRequest{}}, {"Preferences", orders.PreferencesResponse{}},
 
 	{"DeviceLogin", staff.DeviceResponse{}}, {"DeviceLoginRequest", staff.DeviceRequest{}},
 	{"EmailLoginRequest", staff.EmailRequest{}}, {"EmailLogin", staff.EmailResponse{}}, {"EmailCode", staff.CodeRequest{}},

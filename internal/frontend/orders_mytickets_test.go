@@ -1,6 +1,7 @@
 package frontend_test
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -8,14 +9,19 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/store/customer"
 	"github.com/holdfast-db/holdfast/internal/store/person"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
@@ -364,4 +370,150 @@ func TestMyTicketsWithholdsDelayedCodes(t *testing.T) {
 	b := s.signIn("/find", "ann@example.org")
 	b.Get(s.Frontend, "/find").WantText("Code not available yet").WantNoText("data-code=", "tickets.pdf")
 	b.API(s.Frontend, "GET", "/api/v1/my-tickets?organization=acme", nil).WantText("codes_at_ms").WantNoText(`"qr"`)
+}
+
+func TestASignInConfirmsTheAddressAndOpensItsPreferences(t *testing.T) {
+	t.Parallel()
+	s := newSharedSite(t)
+	g := s.Cluster
+	for _, name := range []string{"acme", "bolt"} {
+		must(t, admin.Of(g.Client).PutOrganization(t.Context(), holdfast.Organization{Name: name}))
+	}
+	s.buy("late", "ann@example.org")
+	s.buy("other", "ann@example.org")
+	recordAt := func(organization string) customer.Record {
+		address := s.Config.Persons.EmailHash(organization, email.MustParse("ann@example.org"))
+		record, err := customer.Store{Client: g.Client}.Read(t.Context(), organization, address)
+		must(t, err)
+		return record
+	}
+	edge := serveEdgeOf(s.Frontend)
+	for _, f := range []*webtest.Frontend{edge, s.Frontend} {
+		b := s.newBrowser()
+		b.SignInToMyTickets(f, s.box, "/find?organization=acme", "ann@example.org").WantText("data-code=").WantNoText(" checked>")
+		if recordAt("acme").ConfirmedMs == 0 || recordAt("bolt").ConfirmedMs != 0 {
+			t.Error("the address should be confirmed at acme, and only there")
+		}
+		for _, organization := range []string{"acme", "bolt"} {
+			b.Form(f, "/find", "/find/preferences", url.Values{"organization": {organization}, "marketing": {"yes"}}).Want(303)
+		}
+		b.Get(f, "/find").WantText(" checked>")
+		if ofAcme, ofBolt := recordAt("acme"), recordAt("bolt"); !strings.HasPrefix(ofAcme.Consent.Wording, "Email me news") || ofBolt.IsSubscribed() {
+			t.Errorf("got %+v and %+v, want a consent with its wording at acme only", ofAcme, ofBolt)
+		}
+		b.API(f, "PUT", "/api/v1/my-tickets/preferences?organization=acme", orders.PreferencesRequest{}).WantText(`"marketing":false`)
+	}
+}
+
+func TestAFanSignsInToBuyAfterAStrangerHasTypedTheirAddress(t *testing.T) {
+	t.Parallel()
+	s := newSharedSite(t, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 1 })
+	s.buy("late", "ann@example.org")
+	details := checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann"}
+	fan := s.newBrowser()
+	h := s.hold(fan, "late", 1)
+	fan.RequestCheckout(s.Frontend, h, details).WantError(409, "mailbox_over_limit").WantText("sign in at My tickets")
+	fan.SignInToMyTickets(s.Frontend, s.box, "/find", "ann@example.org")
+	fan.Checkout(s.Frontend, h, details)
+	again := s.signIn("/find", "ann@example.org")
+	again.RequestCheckout(s.Frontend, s.hold(again, "late", 1), details).WantError(409, "mailbox_over_limit")
+}
+
+func TestOneEmailOpensAllValidCodesAfterExchanges(t *testing.T) {
+	t.Parallel()
+	p := newChangedPurchase(t)
+	p.buyer.Form(p.Frontend, p.Link(p.orders[0]), webtest.Below(p.Link(p.orders[0]), "/email"), nil).Want(303)
+	link := linksIn(wantEmailsTo(p.FullShop, "ann@example.org")["ann@example.org"])[0]
+	phone := webtest.NewBrowser(t)
+	p.wantCodes(phone, link, 4).WantNoText("Code hidden")
+
+	// The email may have been forwarded, so it does not open what is bought later.
+	answer, _ := p.Change(p.buyer, p.orders[0], checkouthttp.ChangeRequest{Tickets: []int{4}, Tier: "Best"}, "pm_card_visa")
+	answer.WantPayment("sold")
+	p.Settle()
+	p.wantCodes(phone, link, 3)
+
+	phone.Form(p.Frontend, "/find", "/find", url.Values{"email": {"ann@example.org"}}).Want(200)
+	code := webtest.CodeIn(wantEmailsTo(p.FullShop, "ann@example.org")["ann@example.org"].Text)
+	phone.Form(p.Frontend, "/find", "/find", url.Values{"action": {"code"}, "code": {code}}).Want(303)
+	if codes := codesOn(phone.Get(p.Frontend, "/find")); codes != 4 {
+		t.Errorf("My tickets has %d codes, want 4", codes)
+	}
+	p.wantCodes(phone, link, 4)
+}
+
+func TestATransferredTicketIsNotCalledValid(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithoutFees+"transfers: {enabled: true}\n")
+	b := webtest.NewBrowser(t)
+	order := s.Buy(b, 2, "ann@example.org")
+	s.Settle()
+	b.API(s.Frontend, "POST", "/api/v1/orders/"+order+"/tickets/1/transfer", orders.TransferRequest{Email: "bob@example.org"}).Want(204)
+	accept := linksIn(wantEmailsTo(s, "bob@example.org")["bob@example.org"])[0]
+	webtest.NewBrowser(t).API(s.Frontend, "POST", webtest.APIOf(accept, ""), orders.AcceptRequest{Name: "Bob"}).Want(200)
+	s.Settle()
+	answer, _ := s.Change(b, order, checkouthttp.ChangeRequest{Tickets: []int{2}, Date: "second", Section: "Good"}, "pm_card_visa")
+	answer.WantPayment("sold")
+	if text := wantEmailsTo(s, "ann@example.org")["ann@example.org"].Text; strings.Contains(text, "Still valid") {
+		t.Errorf("the email calls Bob's ticket valid:\n%s", text)
+	}
+	if first := b.Get(s.Frontend, s.Link(order)).Find(`<li class="(ticket[^"]*)"`); first != "ticket" {
+		t.Errorf("the page begins with a %q", first)
+	}
+}
+
+// BenchmarkMyTickets opens the page of a fan with one order in each of ten dates, among the orders of other people for them.
+func BenchmarkMyTickets(b *testing.B) {
+	const dates = 10
+	for _, total := range []int{5_000, 500_000} {
+		b.Run(fmt.Sprint(total), func(b *testing.B) {
+			g := webtest.NewEmptyCluster(b, testcluster.Config{})
+			box := &webtest.Mailbox{}
+			var events []holdfast.EventRef
+			for date := range dates {
+				events = append(events, g.Load(eventspec.Spec{Name: fmt.Sprint("game-", date), Organization: "acme", Currency: "eur",
+					Tiers:    []eventspec.Tier{{Name: "A"}},
+					Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: uint32(total / dates)}}}))
+			}
+			g.Event = events[0]
+			s := g.Serve(webtest.WithEmail(box), webtest.WithPersons)
+			fan := s.Config.Persons.EmailHash("acme", email.MustParse("ann@example.org"))
+			buy := func(n int) error {
+				unique := sha256.Sum256(fmt.Append(nil, n))
+				address := holdfast.EmailHash(unique[:])
+				if n < dates {
+					address = fan
+				}
+				event := events[n%dates]
+				h, err := g.Client.Hold(b.Context(), client.HoldRequest{Event: event, Buyer: holdfast.BuyerID(unique[:]),
+					Selections: []client.Selection{client.General{Count: 1}}})
+				if err != nil {
+					return err
+				}
+				_, err = g.Client.Sell(b.Context(), client.SellRequest{Event: event, Hold: h.ID, Amount: h.Amount,
+					SaleKind: holdfast.SoldWithoutCharge, EmailHash: address})
+				return err
+			}
+			const buyers = 500
+			var wg sync.WaitGroup
+			for first := range buyers {
+				wg.Go(func() {
+					for n := first; n < total && !b.Failed(); n += buyers {
+						if err := buy(n); err != nil {
+							b.Error(err)
+						}
+					}
+				})
+			}
+			wg.Wait()
+			browser := webtest.NewBrowser(b)
+			if codes := codesOn(browser.SignInToMyTickets(s, box, "/find", "ann@example.org")); codes != dates {
+				b.Fatalf("the page has %d codes, want %d", codes, dates)
+			}
+			for b.Loop() {
+				g.Clock.Advance(time.Second) // for the rate limit
+				browser.Get(s, "/find").Want(200)
+			}
+		})
+	}
 }

@@ -86,6 +86,9 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 	tickets := data.tickets(func(t orderTicket) bool { return data.names(reason, t) })
 	v := newMessageView(data, to.Name, tr)
 	v.Footnote = tr.Text("You are receiving this email because a ticket was transferred to this address.")
+	if transfer.IsAssigned {
+		v.Footnote = tr.Text("You are receiving this email because the buyer of a ticket entered this address for it.")
+	}
 	switch reason {
 	case holdfast.NotificationTransferStarted:
 		if !transfer.IsOpen(time.Now()) {

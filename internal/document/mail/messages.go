@@ -334,7 +334,7 @@ func compose(
 		for _, summary := range data.orders() {
 			v.Paragraphs = append(v.Paragraphs, receipt.Reminder(&summary.Order, data.documents[summary.ID], tr)...)
 		}
-		v.addLinksToOtherOrders(data, reason)
+		v.Buttons[0].URL += data.tokensOfOtherOrders(reason)
 		if !data.hasBoughtNothing() { // its prices are zero
 			v.addTickets(data)
 			v.addBill(data)

@@ -3,9 +3,9 @@ package mail
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
@@ -163,20 +163,19 @@ func (data *messageData) ordersGivenOut(reason holdfast.NotificationReason) []or
 	return data.orders()
 }
 
-// addLinksToOtherOrders adds a button for each other order with a valid ticket, because a link shows the codes of one order.
-func (v *messageView) addLinksToOtherOrders(data *messageData, reason holdfast.NotificationReason) {
-	tr := v.Locale
+// tokensOfOtherOrders returns the parameters with which the email's link also opens the other orders that have a valid ticket. A
+// link alone shows the codes of one order, and with these it still shows none that is sold later.
+func (data *messageData) tokensOfOtherOrders(reason holdfast.NotificationReason) (parameters string) {
 	for _, order := range data.ordersGivenOut(reason) {
-		own := data.tickets(func(t orderTicket) bool { return t.order.ID == order.ID && t.Valid() && t.Holder.IsZero() })
+		own := data.tickets(func(t orderTicket) bool { return t.order.ID == order.ID && t.isUsableByBuyer() })
 		if order.ID == data.ID || len(own) == 0 {
 			continue
 		}
-		text := tr.Text("View {ticket}", "ticket", data.label(own[0], tr))
-		if len(own) > 1 {
-			text += " (+" + tr.Count(int64(len(own)-1)) + ")"
+		if _, token, ok := strings.Cut(data.linkTo(&order), "?t="); ok {
+			parameters += "&also=" + token
 		}
-		v.Buttons = append(v.Buttons, brand.Link{Text: text, URL: data.linkTo(&order)})
 	}
+	return parameters
 }
 
 // addTickets lists the buyer's tickets. Those that were exchanged are left out, because their replacements are there.

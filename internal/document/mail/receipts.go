@@ -123,6 +123,16 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	case err != nil:
 		return nil, err
 	}
+	if notification.Reason == holdfast.NotificationPaid && notification.Transfer.IsZero() && r.cfg.FriendLinks != nil {
+		// The buyer's email must not have the codes of their attendees.
+		isOutdated, err := r.cfg.Vault.SendToAttendees(ctx, r.cfg.Orders.Client(), data.Spec, &data.Order, to)
+		if err == nil && isOutdated {
+			data, err = r.readMessageData(ctx, notification)
+		}
+		if err != nil || data == nil {
+			return nil, err
+		}
+	}
 	if query := to.Campaign.Query(); query != "" && !data.offerEnds.IsZero() { // the offer may be taken in another browser
 		data.link += "&" + query
 	}

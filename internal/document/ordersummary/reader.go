@@ -21,6 +21,9 @@ type OrderReader struct {
 	events cache.Cache[holdfast.EventRef, view.Event]
 }
 
+// Client returns the client with which it reads.
+func (reader *OrderReader) Client() *client.Client { return reader.client }
+
 const (
 	eventsMax     = 64          // cache size
 	eventCacheTTL = time.Minute // how long a cached event is used

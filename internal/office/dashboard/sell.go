@@ -300,7 +300,7 @@ type question struct {
 
 // Questions lists what the event asks the customer of a basket.
 func (req *request) Questions(h holdfast.Hold) (all []question) {
-	for q, about := range checkout.Questions(req.Event, h.Seats) {
+	for q, about := range checkout.StaffQuestions(req.Event, h.Seats) {
 		asked := question{Question: q, Field: checkout.AnswerInput(&q, about), Consent: q.Kind.IsCheckbox()}
 		if about.Seat != nil {
 			asked.Seat = req.Event.Layout.Label(*about.Seat)

@@ -244,7 +244,7 @@ func checkAnswers(e *view.Event, seats []holdfast.SeatIndex, in *organizer.SellR
 	}
 	left := maps.Clone(in.Answers)
 	values := map[string]string{}
-	for q, about := range checkout.Questions(e, seats) {
+	for q, about := range checkout.StaffQuestions(e, seats) {
 		if list := left[q.Name]; len(list) > 0 {
 			values[checkout.AnswerKey(q.Name, about)] = list[0]
 			left[q.Name] = list[1:]
@@ -255,7 +255,7 @@ func checkAnswers(e *view.Event, seats []holdfast.SeatIndex, in *organizer.SellR
 			return person.Answers{}, notSold("answers", "%.40q is not a question, or has too many answers", name)
 		}
 	}
-	answers, err := checkout.CheckAnswers(checkout.Questions(e, seats), values)
+	answers, err := checkout.CheckAnswers(checkout.StaffQuestions(e, seats), values)
 	if invalid, ok := errors.AsType[*holdfast.Error](err); ok && invalid.Field != "answers" {
 		var questions []string
 		for _, q := range e.Spec.AskedQuestions() {

@@ -50,6 +50,8 @@ type ReportBounce struct {
 	Order  holdfast.OrderID            `cbor:"1,keyasint,omitzero"`
 	Round  uint16                      `cbor:"2,keyasint,omitzero"` // the order's EmailRound when the email was written
 	Reason holdfast.NotificationReason `cbor:"3,keyasint,omitzero"` // what the email was about
+	// Friend is set if the email went to this holder of a ticket instead. It marks only an attendee: see AssignTickets.
+	Friend holdfast.EmailHash `cbor:"4,keyasint,omitzero"`
 }
 
 var _ = declare[ReportBounce](57, "report_bounce", frontends, 0)

@@ -105,7 +105,7 @@ func AnswersOf(tickets []holdfast.Ticket, buyer Person, friends map[holdfast.Tra
 }
 
 // AnswersFor returns the answers of a ticket's holder for it, under its present number. A buyer's answers follow the ticket
-// through exchanges. Add-ons have none.
+// through exchanges. Add-ons have none. The address of an attendee is no answer: see Vault.SendToAttendees.
 func (p Person) AnswersFor(t holdfast.Ticket) []Answer {
 	if t.AddOn {
 		return nil
@@ -114,7 +114,7 @@ func (p Person) AnswersFor(t holdfast.Ticket) []Answer {
 	if t.Holder.IsZero() && t.Original != 0 {
 		answered = t.Original
 	}
-	list := p.Answers.For(answered)
+	list := slices.DeleteFunc(p.Answers.For(answered), func(a Answer) bool { return a.Question == eventspec.AttendeeQuestionID })
 	for i := range list {
 		list[i].Ticket = t.Number
 	}

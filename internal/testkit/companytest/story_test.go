@@ -614,6 +614,7 @@ func (g guest) openMyTickets(organization string) {
 	signedIn := g.api("POST /my-tickets/sign-in/code", `{"confirmation": %q, "code": %q}`, confirmation, g.emailed(g.email, emailedCode))
 	g.browser.Header.Set("Authorization", fmt.Sprint("Customer ", field(signedIn, "session")))
 	defer g.browser.Header.Del("Authorization")
+	g.api("PUT /my-tickets/preferences"+query, `{"marketing": false}`)
 	g.api("GET /my-tickets"+query, "")
 }
 
@@ -824,6 +825,7 @@ func (t *transcript) keepToutsOut() {
 		call(t.promoter, organizer.OpenSale, solstice)
 	})
 	pia := t.newGuest("Pia Lund", "pia@example.org", "en")
+	t.unwritten(func() { pia.confirmAddress(solstice.Event) }) // so that her order counts against her entry in the waitlist
 	pia.refused("POST "+path+"/holds", `{"best": {"count": 3, "section": 0}}`)
 	hold := pia.api("POST "+path+"/holds", `{"seats": [0, 1]}`).Hold().ID
 	pia.refused("POST /holds/"+hold+"/checkout", `{"name": %q, "email": %q, "answers": {"terms": "yes", "ticket-holder.0": "Pia Lund"}}`, pia.name, pia.email)

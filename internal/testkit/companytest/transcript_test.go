@@ -463,6 +463,7 @@ func (t *transcript) atBank(ref string, act sandbox.Act, arguments sandbox.ActAr
 
 // notInTranscript says why the transcript lacks something.
 var notInTranscript = map[string]string{
+	"request postAttendee":         "no event of the company emails attendees; TestTheBuyerCorrectsAnAttendeesAddressThatHasBounced has it",
 	"operation getRehearsalReport": "a report needs a crowd, and has measured times",
 	"operation listTurnstileCodes": inImportTests, "operation exportTurnstileCodes": inImportTests, "operation addToCodePool": inImportTests,
 	"operation listImports": inImportTests, "operation getImport": inImportTests, "operation undoImport": inImportTests,

@@ -152,6 +152,34 @@ func bannedBuyers(t *dice, decisionsMax int) (d *driver, orders []holdfast.HoldI
 	}
 }
 
+func TestATypedAddressDoesNotUseUpItsOwnersLimit(test *testing.T) {
+	t := newDice(test, 0)
+	d := newDriver(t, fsm.Config{Limits: fsm.DefaultLimits()})
+	const ok = holdfast.OK
+	d.expect(t, ok, 1, &command.PutEvent{Spec: standingSpec(12)})
+	d.expect(t, ok, 1, &command.SetSale{State: holdfast.SaleOpen})
+	price := d.events[0].money(2000)
+	typed := personWith(1, 0, 0)
+	confirmed := typed
+	confirmed.Confirm(typed[holdfast.Mailbox], holdfast.Trait{})
+	begin := func(want holdfast.Outcome, buyer int, traits holdfast.Traits) holdfast.HoldID {
+		id := d.expect(t, ok, 1, &command.Hold{Buyer: people[buyer], Selections: placesOf(0, 2)})
+		d.expect(t, want, 1, &command.BeginPayment{Buyer: people[buyer], Hold: id, Attempt: 1, Amount: price, Traits: traits})
+		return id
+	}
+	sell := func(want holdfast.Outcome, id holdfast.HoldID, attempt holdfast.Attempt, card byte) {
+		d.expect(t, want, 1, &command.Sell{Hold: id, SaleKind: holdfast.SoldByPayment, Attempt: attempt, Amount: price,
+			Payment: refOf(id, attempt), Mode: holdfast.ModeTest, Account: "north", Traits: personWith(0, 0, card)})
+	}
+	sell(ok, begin(ok, 0, typed), 1, 1)
+	begin(holdfast.MailboxOverLimit, 1, typed)
+	// Someone who confirms the address of their own order still has the same card.
+	sell(holdfast.CardOverLimit, begin(ok, 2, confirmed), 1, 1)
+	sell(ok, begin(ok, 3, confirmed), 1, 2)
+	d.restore(t)
+	begin(holdfast.MailboxOverLimit, 4, confirmed)
+}
+
 func TestABanExtendsOnlyToConfirmedMailboxes(test *testing.T) {
 	t := newDice(test, 0)
 	d, _, begin := bannedBuyers(t, 1)

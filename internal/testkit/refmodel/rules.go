@@ -51,6 +51,7 @@ var ruleOf = byKind(
 	forEvent((*model).cancelTransfer),
 	forEvent((*model).acceptTransfer),
 	forEvent((*model).recallTicket),
+	forEvent((*model).assignTickets),
 	forEvent((*model).returnTicket),
 	forEvent((*model).withdrawReturn),
 

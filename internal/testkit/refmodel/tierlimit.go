@@ -35,7 +35,7 @@ func (m *model) exceedsTier(e *modelEvent, r tierRequest, traits holdfast.Traits
 		tier := e.spec.Tiers[e.units[u].tier]
 		has := 0
 		for _, h := range m.ordersInShow(e) {
-			if !h.order.shares(traits, kind) && !slices.Contains(h.linked(), r.own) {
+			if !h.order.countsAgainst(traits, kind) && !slices.Contains(h.linked(), r.own) {
 				continue
 			}
 			has += len(filter(h.units, func(seat holdfast.SeatIndex) bool {

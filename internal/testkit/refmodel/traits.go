@@ -95,13 +95,21 @@ func (m *model) checkPersonFor(e *modelEvent, traits holdfast.Traits, tickets in
 	return holdfast.OK
 }
 
+// countsAgainst reports whether an order uses up a person's limit. For a confirmed mailbox, only confirmed orders do.
+func (o *modelOrder) countsAgainst(traits holdfast.Traits, kind holdfast.TraitKind) bool {
+	if kind == holdfast.Mailbox && traits[holdfast.ConfirmedMailbox] == traits[holdfast.Mailbox] {
+		return o.shares(traits, holdfast.Mailbox) && o.shares(traits, holdfast.ConfirmedMailbox)
+	}
+	return o.shares(traits, kind)
+}
+
 // checkPayer is checkPerson for one set of traits.
 func (m *model) checkPayer(e *modelEvent, traits holdfast.Traits, tickets int, r tierRequest) holdfast.Outcome {
 	own := r.own
 	exceeds := func(kind holdfast.TraitKind) bool {
 		has := 0
 		for _, h := range without(m.ordersInShow(e), own) {
-			if h.order.shares(traits, kind) || !traits[kind].IsZero() && slices.Contains(h.linked(), own) {
+			if h.order.countsAgainst(traits, kind) || !traits[kind].IsZero() && slices.Contains(h.linked(), own) {
 				has += len(h.event.withoutAddOns(h.units))
 			}
 		}

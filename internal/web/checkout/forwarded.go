@@ -121,6 +121,7 @@ type ForwardedResponse struct {
 	TicketCodes  []string     `json:"ticket_codes,omitempty"` // "" for a ticket that is not valid
 	Wallets      []string     `json:"wallets,omitempty"`      // those for which passes can be signed
 	Pass         []byte       `json:"pass,omitempty"`
+	IsSubscribed bool         `json:"subscribed,omitempty"`
 
 	VoucherOfCode string `json:"voucher_of_code,omitempty"` // its holdfast.TicketID; empty if there is none
 	IsInvoice     bool   `json:"is_invoice,omitempty"`

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -49,14 +51,23 @@ type Asked = iter.Seq2[eventspec.Question, Subject]
 // Questions yields the checkout questions for the buyer of a hold: those for each ticket, and then those for the
 // order. It numbers the tickets in the order of seats, as a sale does with holdfast.Hold.Seats.
 func Questions(event *view.Event, seats []holdfast.SeatIndex) Asked {
+	return questionsOfHold(event, event.Spec.OnlineQuestions(), seats)
+}
+
+// StaffQuestions is Questions for a sale by staff, which sends no tickets to attendees.
+func StaffQuestions(event *view.Event, seats []holdfast.SeatIndex) Asked {
+	return questionsOfHold(event, event.Spec.AskedQuestions(), seats)
+}
+
+func questionsOfHold(event *view.Event, questions []eventspec.Question, seats []holdfast.SeatIndex) Asked {
 	return func(yield func(eventspec.Question, Subject) bool) {
 		for i, seat := range seats {
 			about := Subject{Ticket: holdfast.TicketNumber(i + 1), Seat: &seats[i]}
-			if !event.Layout.IsAddOn(seat) && !ask(event, about, yield) {
+			if !event.Layout.IsAddOn(seat) && !ask(questions, about, yield) {
 				return
 			}
 		}
-		ask(event, Subject{}, yield)
+		ask(questions, Subject{}, yield)
 	}
 }
 
@@ -64,14 +75,14 @@ func Questions(event *view.Event, seats []holdfast.SeatIndex) Asked {
 func FriendQuestions(event *view.Event, t holdfast.Ticket) Asked {
 	return func(yield func(eventspec.Question, Subject) bool) {
 		if !t.AddOn {
-			ask(event, Subject{Ticket: t.Number}, yield)
+			ask(event.Spec.AskedQuestions(), Subject{Ticket: t.Number}, yield)
 		}
 	}
 }
 
-// ask yields the event's questions about one subject. It returns false as soon as yield does.
-func ask(event *view.Event, about Subject, yield func(eventspec.Question, Subject) bool) bool {
-	for _, q := range event.Spec.AskedQuestions() {
+// ask yields the questions about one subject. It returns false as soon as yield does.
+func ask(questions []eventspec.Question, about Subject, yield func(eventspec.Question, Subject) bool) bool {
+	for _, q := range questions {
 		if q.PerTicket == (about.Ticket != person.WholeOrder) && !yield(q, about) {
 			return false
 		}
@@ -128,6 +139,10 @@ func checkAnswer(q *eventspec.Question, field, value string) (clean string, err 
 		err = apierror.InvalidInput(field, "answer_invalid",
 			"this answer is too long, or contains unsupported characters")
 	case value == "" && !q.Required:
+	case q.ID == eventspec.AttendeeQuestionID:
+		if _, wrong := email.ParseRecipient(value); wrong != nil {
+			err = apierror.InvalidInput(field, "attendee_email_invalid", "give an email address like name@example.org, or none")
+		}
 	case q.Kind.IsCheckbox() && value != person.Yes:
 		err = apierror.InvalidInput(field, "consent_missing", "please tick this box to continue")
 	case value == "", q.ID == eventspec.HolderQuestionID && !person.IsLegibleName(value):
@@ -136,4 +151,18 @@ func checkAnswer(q *eventspec.Question, field, value string) (clean string, err 
 		err = apierror.InvalidInput(field, "answer_not_a_choice", "please choose one of the answers")
 	}
 	return value, err
+}
+
+// Attendees returns the valid addresses that answers, keyed by AnswerKey, have for attendees. Each comes once.
+func Attendees(answers map[string]string) (all []email.Address) {
+	for key, value := range answers {
+		if !strings.HasPrefix(key, eventspec.AttendeeQuestionID+".") {
+			continue
+		}
+		clean, _ := person.CleanAnswer(value)
+		if address, err := email.ParseRecipient(clean); err == nil && !slices.Contains(all, address) {
+			all = append(all, address)
+		}
+	}
+	return all
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -156,7 +157,7 @@ func (s *Service) beginPayment(r *server.Request, ref client.HoldRef, body *Chec
 		s.cfg.SignIn.RememberName(r, details.Email, details.Name)
 	}
 	details.Traits.Confirm(signedIn.Mailbox, signedIn.Domain)
-	details.AllowFreeOrder = func() error { return s.allowFreeOrder(r, ref.Hold, details.Email, &body.ChallengeAnswer) }
+	details.AllowFreeOrder = func() error { return s.allowFreeOrder(r, ref.Hold, details.Email, body) }
 	details.OnPromoAccepted = func() { done(false) }
 	if body.Method == byTransfer {
 		p, err := s.beginTransfer(r, ref, details)
@@ -177,17 +178,23 @@ func (s *Service) ownsAddress(r *server.Request, typed email.Address) bool {
 	return ok && confirmed == typed
 }
 
-// allowFreeOrder guards an order that no payment guards.
-func (s *Service) allowFreeOrder(r *server.Request, hold holdfast.HoldID, to email.Address, answer *queue.ChallengeAnswer) error {
+// allowFreeOrder guards an order that no payment guards. Each attendee's email counts as another order.
+func (s *Service) allowFreeOrder(r *server.Request, hold holdfast.HoldID, to email.Address, body *CheckoutRequest) error {
 	if !hasPassedChallenge(r, hold) {
-		if err := s.cfg.Bots.Check(r, "free order "+hold.String(), answer); err != nil {
+		if err := s.cfg.Bots.Check(r, "free order "+hold.String(), &body.ChallengeAnswer); err != nil {
 			return err
 		}
 	}
-	if s.ownsAddress(r, to) {
-		return nil
+	attendees := slices.DeleteFunc(checkout.Attendees(body.Answers), func(address email.Address) bool { return address == to })
+	for _, address := range append(attendees, to) {
+		if s.ownsAddress(r, address) {
+			continue
+		}
+		if err := s.cfg.Mailer.LimitFreeOrder(r, address); err != nil {
+			return err
+		}
 	}
-	return s.cfg.Mailer.LimitFreeOrder(r, to)
+	return nil
 }
 
 // hasPassedChallenge reports whether the buyer of a hold has come through a waiting room, a waitlist or a ballot.

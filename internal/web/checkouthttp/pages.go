@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -176,7 +177,7 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	}
 	s.addVoucherFields(p, &v, h, &shown)
 	if v.State == page.CheckoutDetails && !v.IsLinkOfChange {
-		v.Questions = questions(p, &v, draft)
+		v.Questions = s.questions(p, &v, draft)
 		if v.Vouchers.Price.Total.AmountMinor > 0 && s.cfg.Checkout.Vault != nil {
 			v.Billing = billingFields(p, draft, v.Errors)
 		}
@@ -358,12 +359,15 @@ func shownInForm(p *server.PageRequest) (seats []holdfast.SeatIndex, totalMinor 
 }
 
 // questions returns the fields for the event's questions, with what the buyer has entered so far.
-func questions(p *server.PageRequest, v *page.CheckoutView, draft url.Values) (groups []page.QuestionGroup) {
+func (s *Service) questions(p *server.PageRequest, v *page.CheckoutView, draft url.Values) (groups []page.QuestionGroup) {
 	var units []holdfast.SeatIndex
 	for _, seat := range v.Hold.Seats {
 		units = append(units, seat.Index)
 	}
 	for q, about := range checkout.Questions(p.View.Event, units) {
+		if q.ID == eventspec.AttendeeQuestionID && !s.cfg.Mailer.CanSend() {
+			continue
+		}
 		if len(groups) == 0 || groups[len(groups)-1].Ticket != int(about.Ticket) {
 			group := page.QuestionGroup{Ticket: int(about.Ticket)}
 			if about.Seat != nil {

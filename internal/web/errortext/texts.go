@@ -30,8 +30,10 @@ var texts = map[string]string{
 	"assertion_invalid": locale.Message("We could not sign you in. Please go back to the shop and try again."),
 	"sign_in_failed": locale.Message(
 		"Sign-in failed, timed out or was started in another browser. Please sign in again."),
-	"my_tickets_link":  locale.Message("This link is incomplete, or older than 30 minutes. Please ask for a new one."),
-	"customer_unknown": locale.Message("Please sign in to see your tickets."),
+	"attendee_not_bounced":   locale.Message("This ticket has reached its attendee, so its address cannot be changed."),
+	"attendee_email_invalid": locale.Message("Please enter an email address like name@example.org."),
+	"my_tickets_link":        locale.Message("This link is incomplete, or older than 30 minutes. Please ask for a new one."),
+	"customer_unknown":       locale.Message("Please sign in to see your tickets."),
 	"sign_in_link": locale.Message(
 		"This link works once, within 30 minutes, in the browser you requested it from. " +
 			"Type the code from the email there, or ask for a new one here."),
@@ -231,7 +233,8 @@ var texts = map[string]string{
 		"People on your network have many tickets at the moment, so others go first. Try again shortly, or join the waitlist."),
 	"mailbox_over_limit": locale.Message(
 		"With the other orders for this email address, that is more tickets than one person may buy. " +
-			"No order was placed. If your bank has charged you, we will refund it."),
+			"No order was placed. If your bank has charged you, we will refund it. " +
+			"If those orders are not yours, sign in at My tickets with this address, and try again."),
 	"card_over_limit": locale.Message(
 		"With the other orders paid with this card or account, that is more tickets than one person may buy. " +
 			"We have cancelled the payment. If your bank has already charged you, we will refund it."),

@@ -55,6 +55,9 @@ func (s *Service) recordNotice(ctx context.Context, notice mail.Notice) error {
 		log.Info("an email has bounced", "status", notice.Status)
 		if origin.ToFriend {
 			problem.Transfer = origin.Order
+			if err := s.markAttendee(ctx, origin); err != nil {
+				return err
+			}
 		} else if origin.Order != (holdfast.OrderID{}) {
 			if err := s.markOrder(ctx, origin); err != nil {
 				return err
@@ -77,8 +80,12 @@ func (s *Service) recordNotice(ctx context.Context, notice mail.Notice) error {
 
 // markOrder records the bounce of an email to a buyer in their order, where a correction of the address clears it.
 func (s *Service) markOrder(ctx context.Context, origin mail.Origin) error {
-	report := &command.ReportBounce{Order: origin.Order, Round: origin.Round, Reason: origin.Reason}
-	_, err := conn.Of(s.cfg.Client).Submit(ctx, holdfast.EventRef{ID: origin.Order.Event()}, report)
+	return s.reportBounce(ctx, &command.ReportBounce{Order: origin.Order, Round: origin.Round, Reason: origin.Reason})
+}
+
+// reportBounce ignores an order that no longer exists.
+func (s *Service) reportBounce(ctx context.Context, report *command.ReportBounce) error {
+	_, err := conn.Of(s.cfg.Client).Submit(ctx, holdfast.EventRef{ID: report.Order.Event()}, report)
 	if errors.Is(err, holdfast.OrderUnknown) || errors.Is(err, holdfast.EventUnknown) || errors.Is(err, holdfast.NotFound) {
 		return nil
 	}

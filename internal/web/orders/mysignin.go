@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
@@ -175,11 +176,20 @@ func (s *Service) beginSession(r *server.Request, c signin.Customer, to string) 
 	return r.SeeOther(to)
 }
 
-// welcome gives a new session the name of the customer's latest order. The sign-in does not fail without it.
+// welcome confirms the address at each organization that knows it, and gives the session the name of the customer's latest order.
+// The sign-in does not fail without either.
 func (s *Service) welcome(r *server.Request, c *signin.Customer) {
 	events, err := s.eventsOf(r, c.Email, c.Scope)
 	if err != nil {
 		s.cfg.Log.Warn("the orders of a customer who signs in could not be found", "err", err)
+	}
+	confirmed := map[string]bool{"": true}
+	for _, e := range events {
+		if !confirmed[e.Organization] {
+			confirmed[e.Organization] = true
+			// It logs a failure.
+			_, _ = s.preferences(r.Context(), checkout.PreferencesRequest{Organization: e.Organization, Email: c.Email, Confirm: true})
+		}
 	}
 	if len(events) == 0 || events[0].Offloaded {
 		return

@@ -29,7 +29,8 @@ type MyTicketsResponse struct {
 	Email string `json:"email"`
 	Name  string `json:"name,omitempty"` // of their latest order when they signed in
 	// The coming dates with the next first, and then the past ones with the latest first.
-	Dates []MyDateResponse `json:"dates"`
+	Dates       []MyDateResponse     `json:"dates"`
+	Preferences *PreferencesResponse `json:"preferences,omitempty"` // missing while they cannot be read
 }
 
 // MyDateResponse is an event for which a customer has bought, or was sent a ticket.
@@ -135,6 +136,9 @@ func (s *Service) getMyTickets(r *server.Request, c signin.Customer, organizatio
 		return err
 	}
 	out := MyTicketsResponse{Email: c.Email.String(), Name: c.Name, Dates: []MyDateResponse{}}
+	if isSubscribed, err := s.setMarketing(r, c, organization, nil); err == nil {
+		out.Preferences = &PreferencesResponse{isSubscribed, marketingWording(r, organization, r.Language())}
+	}
 	for _, date := range dates {
 		shown := MyDateResponse{Event: date.ID.String(), Name: date.Name, Title: cmp.Or(date.Title, date.Name),
 			StartsMs: date.StartsMs, Past: date.isPast, Skip: date.next}

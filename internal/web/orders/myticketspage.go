@@ -54,6 +54,7 @@ func (s *Service) myTicketsPage(p *server.PageRequest, c signin.Customer, scope 
 	}
 	v := page.MyTicketsView{Frame: p.Frame, Email: c.Email.Unicode(), IsRemembered: c.IsRemembered}
 	v.Theme = p.BrandOf(organization).Look(p.Locale)
+	v.Preferences = s.preferencesView(p, c, organization)
 	v.Organizers = otherOrganizers(p, dates, organization)
 	if choice.event != 0 {
 		v.AllDates = myTicketsPathIn(signin.Scope{Organization: organization})

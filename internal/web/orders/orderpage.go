@@ -32,6 +32,9 @@ type purchasePage struct {
 }
 
 func (s *Service) orderPage(r *server.Request, link ticketLink) error {
+	if s.sendToAttendees(r, link) {
+		return r.SeeOther(r.URL.RequestURI())
+	}
 	parts, err := s.partsOf(r, link)
 	if err != nil {
 		return err
@@ -281,6 +284,7 @@ func (p *purchasePage) addBuyersActions() {
 	v := &p.view
 	r := p.request
 	v.Receipts = p.receiptLinks()
+	p.addBounces()
 	for _, part := range p.parts {
 		if part.isLocked {
 			hasTickets := slices.ContainsFunc(part.order.Tickets, func(t holdfast.Ticket) bool { return !t.Ended })

@@ -3,6 +3,7 @@ package orders
 import (
 	"net/http"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -12,7 +13,7 @@ import (
 //
 // The link to any order shows the whole purchase, but gives out only the tickets of that order. It may have been forwarded for
 // the sake of a parking ticket, or before an exchange. The codes, guests, receipts and links of the other orders need the
-// proof of being the buyer: see mayChange.
+// proof of being the buyer (see mayChange), or their own tokens, which the link in an email has in the parameter "also".
 
 // A purchasePart is one order of the purchase that a request has opened.
 type purchasePart struct {
@@ -39,14 +40,27 @@ func (s *Service) partsOf(r *server.Request, link ticketLink) ([]purchasePart, e
 		if err != nil {
 			return nil, err
 		}
-		part := purchasePart{request: r.OnDate(date), isLocked: !isBuyer}
+		part := purchasePart{request: r.OnDate(date)}
 		part.ticketLink = ticketLink{order: order, purchase: link.purchase, ofStaff: link.ofStaff}
 		if isBuyer {
 			part.token = s.cfg.Secret.OrderTokenLike(link.token, &order)
+		} else {
+			part.token = s.tokenAmong(link.also, &order)
 		}
+		part.isLocked = part.token == ""
 		parts = append(parts, part)
 	}
 	return parts, nil
+}
+
+// tokenAmong returns the token that opens an order, or "" if none does.
+func (s *Service) tokenAmong(tokens []string, order *holdfast.Order) string {
+	for _, token := range tokens {
+		if version, err := s.cfg.Secret.VerifyOrderToken(token, order.Event.ID, order.ID, s.cfg.Now()); err == nil && version == order.TicketVersion {
+			return token
+		}
+	}
+	return ""
 }
 
 func (s *Service) getPurchase(r *server.Request, link ticketLink) error {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -33,6 +34,7 @@ type ticketLink struct {
 	purchase *holdfast.Purchase    // of the order; nil for a friend
 	only     holdfast.TicketNumber // see ticket.Holder
 	token    string                // for further links
+	also     []string              // the tokens of other orders of the purchase that the request has
 	// permanent is true if the request itself had the token, and it does not expire.
 	permanent bool
 	ofStaff   bool     // the link only shows: see orStaffLink
@@ -43,6 +45,8 @@ type ticketLink struct {
 func (s *Service) withBuyersLink(next func(*server.Request, ticketLink) error) server.Handler {
 	return s.withPurchase(func(r *server.Request, link ticketLink) error {
 		link.token = s.LinkToken(r, link.order)
+		link.also = r.URL.Query()["also"]
+		link.also = link.also[:min(len(link.also), len(link.purchase.Orders)-1)]
 		link.permanent = link.token == r.FormValue("t") && !clustersecret.IsTemporaryToken(link.token)
 		return next(r, link)
 	})
@@ -74,7 +78,13 @@ func (l ticketLink) id() string {
 }
 
 // path returns the path of the link's page, or of something below it.
-func (l ticketLink) path(below string) string { return "/o/" + l.id() + below + "?t=" + l.token }
+func (l ticketLink) path(below string) string {
+	path := "/o/" + l.id() + below + "?t=" + l.token
+	for _, token := range l.also {
+		path += "&also=" + url.QueryEscape(token)
+	}
+	return path
+}
 
 func (l ticketLink) passPath(t ticket.Printable, wallet string) string {
 	return fmt.Sprintf("%s&ticket=%d&wallet=%s", l.path("/pass"), t.Number, wallet)
@@ -100,6 +110,8 @@ type TicketResponse struct {
 	TransferPendingUntilMs int64 `json:"transfer_pending_until_ms,omitempty"`
 	CanTransfer            bool  `json:"can_transfer,omitempty"` // the event allows it now, and the ticket is unused
 	CanReturn              bool  `json:"can_return,omitempty"`   // likewise, for resale
+	// The email to its attendee has failed. The buyer can correct the address.
+	EmailBounced bool `json:"email_bounced,omitempty"`
 	// The links that add the ticket to a wallet, if the organizer offers that.
 	ApplePass  string `json:"apple_pass,omitempty"`
 	GooglePass string `json:"google_pass,omitempty"`
@@ -133,6 +145,7 @@ func (s *Service) ticketsResponse(r *server.Request, link ticketLink) (TicketsRe
 		if link.only != 0 {
 			shown.Actions = slices.DeleteFunc(shown.Actions, func(name string) bool { return name != "transfer" })
 		}
+		shown.EmailBounced = link.only == 0 && awaitsCorrection(&link.order, t.Ticket.Ticket)
 		choices := s.choicesFor(r, link, t.Ticket.Ticket)
 		shown.CanTransfer = choices.canTransfer
 		shown.CanReturn = choices.canReturn

@@ -312,6 +312,7 @@ type Question struct {
 	Choices                 []string
 	Translate               func(choice string) string // nil shows choices as they are
 	Consent, Required       bool
+	IsEmail                 bool
 	Value, Error            string
 	Key                     string // what the API calls Field, if that differs
 }

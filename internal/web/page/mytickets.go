@@ -22,12 +22,19 @@ type MyTicketsView struct {
 	Frame
 	Email        string
 	IsRemembered bool
+	Preferences  *Preferences // may be nil
 
 	Dates      []MyDate
 	Later      []Link // coming dates for which the page has no room
 	Past       []Link
 	AllDates   string // on the page of one date, the path back
 	Organizers []Link // the customer's pages of other organizations
+}
+
+// Preferences is the form with which a customer gives or withdraws their consent to an organization's marketing.
+type Preferences struct {
+	Organization, Wording string
+	IsSubscribed          bool
 }
 
 // MyDate is what a customer has for one date.

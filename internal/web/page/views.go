@@ -501,6 +501,7 @@ type OrderView struct {
 	State           OrderState
 	Dates           []OrderDate
 	Ended           []EndedTicket
+	Bounces         []Bounce
 	HasValidTickets bool
 	IsChargedBack   bool // a dispute was lost
 
@@ -524,6 +525,14 @@ type OrderView struct {
 	PayAgain            *Link
 	PayAgainRemainingMs int64
 	BoughtMs            int64 // time of the sale, Unix milliseconds
+}
+
+// Bounce is an email with tickets that has not reached their attendee.
+type Bounce struct {
+	Tickets string
+	Email   string // may be empty
+	Action  string // of the form that corrects the address; empty unless the visitor is known to be the buyer
+	Verify  string // the page on which they prove that
 }
 
 // RefundNote says where refunded money is.

@@ -16,6 +16,10 @@ func Question(p *server.PageRequest, q eventspec.Question, about checkout.Subjec
 		q.Label = p.Locale.Text("Full name, as on the ID")
 		hint = p.Locale.Text("This person must bring an ID. You cannot change the name later, or transfer the ticket.")
 	}
+	if q.ID == eventspec.AttendeeQuestionID {
+		q.Label = p.Locale.Text("Attendee's email address")
+		hint = p.Locale.Text("We will send this ticket to them instead of you. Any refund goes to you.")
+	}
 	return page.Question{
 		Field:     field,
 		Label:     q.Label,
@@ -25,6 +29,7 @@ func Question(p *server.PageRequest, q eventspec.Question, about checkout.Subjec
 		Translate: func(choice string) string { return p.Brand.Text(p.Locale, choice) },
 		Consent:   q.Kind.IsCheckbox(),
 		Required:  q.Required,
+		IsEmail:   q.ID == eventspec.AttendeeQuestionID,
 		Value:     p.PostFormValue(field),
 		Error:     wrong[checkout.AnswerFieldPrefix+checkout.AnswerKey(q.Name, about)],
 	}

@@ -172,7 +172,7 @@ func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
 	for _, a := range spec.Allocations {
 		response.Allocations = append(response.Allocations, a.Name)
 	}
-	for _, q := range spec.AskedQuestions() {
+	for _, q := range spec.OnlineQuestions() {
 		response.Questions = append(response.Questions,
 			QuestionResponse{q.Name, q.Label, q.Kind.String(), q.PerTicket, q.Required, q.Choices, q.URL})
 	}

@@ -68,6 +68,7 @@ func myTickets() page.MyTicketsView {
 		Frame:        frame(),
 		Email:        "ada@example.org",
 		IsRemembered: true,
+		Preferences:  &page.Preferences{Organization: "moonlight", Wording: "Email me news and offers from Moonlight"},
 		Dates:        []page.MyDate{{TicketList: tickets, Orders: []page.MyOrder{order}, More: "/find?date=evt_7&skip=40"}},
 		Later:        []page.Link{{Text: "Winter Gala · Friday, 3 December 2027, 19:30", URL: "/find?date=evt_9"}},
 		Past:         []page.Link{{Text: "Autumn Songs · Saturday, 3 October 2026, 20:00", URL: "/find?date=evt_3"}},
@@ -93,6 +94,10 @@ func orders() []State {
 	}
 	return []State{
 		order("paid", func(*page.OrderView) {}),
+		order("bounced", func(v *page.OrderView) {
+			v.Bounces = []page.Bounce{{Tickets: "Stalls centre, row F, seat 13", Email: "bob@exmaple.org", Action: "/o/evt_7-12/tickets/2/attendee?t=x"}}
+			v.Dates[0].Tickets[1].InvalidReason = "Transferred"
+		}),
 		order("wallets", func(v *page.OrderView) {
 			v.Dates[0].KeepUntilMs = instant
 			for i := range v.Dates[0].Tickets {
