@@ -54,7 +54,8 @@ func wantEmailsTo(s *webtest.FullShop, want ...string) map[string]mail.Message {
 		byAddress[e.To.Email.String()] = e.Message
 		got = append(got, e.To.Email.String())
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		s.T.Fatalf("emails went to %v, want %v", got, want)
 	}
 	return byAddress
