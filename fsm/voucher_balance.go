@@ -3,7 +3,6 @@ package fsm
 import (
 	"slices"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -56,7 +55,7 @@ func (s *state) chargesOf(details *orderDetails, index int) []voucherCharge {
 
 // voucherBalance returns what is left of an order's voucher t, which has this index, whatever its status.
 func (s *state) voucherBalance(details *orderDetails, index int, t *ticketRecord) holdfast.VoucherBalance {
-	b := holdfast.VoucherBalance{ValidUntil: eventspec.LastVoucherDay(details.ExpiresMs), IsExpired: isDue(details.ExpiresMs, s.wallMs)}
+	b := holdfast.VoucherBalance{ValidUntil: holdfast.LastVoucherDay(details.ExpiresMs), IsExpired: isDue(details.ExpiresMs, s.wallMs)}
 	unchargedMinor := t.PriceMinor
 	for _, x := range s.chargesOf(details, index) {
 		unchargedMinor -= x.AmountMinor

@@ -150,7 +150,7 @@ const (
 
 // fixVoucherExpiry gives a new order of a voucher shop its expiry.
 func (m *Machine) fixVoucherExpiry(e *event, details *orderDetails) {
-	details.ExpiresMs = e.spec.Vouchers.ExpiryMs(m.state.wallMs)
+	details.ExpiresMs = holdfast.VoucherExpiryMs(m.state.wallMs, e.spec.Vouchers.ValidMonths)
 	if atMs := details.reminderMs(); atMs != 0 && (e.NextReminderMs == 0 || atMs < e.NextReminderMs) {
 		e.NextReminderMs = atMs
 		m.updateNextScheduled()

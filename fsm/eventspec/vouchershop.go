@@ -2,7 +2,6 @@ package eventspec
 
 import (
 	"slices"
-	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -18,29 +17,6 @@ const (
 // VoucherKind returns the kind of the vouchers that a voucher shop sells, or that pay for any other event.
 func (s *Spec) VoucherKind() holdfast.VoucherKind {
 	return holdfast.VoucherKind{Currency: s.Currency, Mode: s.PaymentRules.Mode}
-}
-
-// A day begins in UTC+14 and ends in UTC-12. A voucher is valid for its whole last day wherever its holder is.
-const (
-	dayBeginsBeforeUTC = 14 * time.Hour
-	dayEndsAfterUTC    = 36 * time.Hour
-)
-
-// ExpiryMs returns when a voucher expires that is issued at a time, or 0 for never. Both are Unix milliseconds.
-func (v Vouchers) ExpiryMs(issuedMs int64) int64 {
-	if v.ValidMonths == 0 {
-		return 0
-	}
-	issuedOn := time.UnixMilli(issuedMs).UTC().Add(dayBeginsBeforeUTC).Truncate(24 * time.Hour)
-	return issuedOn.AddDate(0, int(v.ValidMonths), 0).Add(dayEndsAfterUTC).UnixMilli()
-}
-
-// LastVoucherDay returns the last day before a result of ExpiryMs, at midnight UTC. It is zero for 0.
-func LastVoucherDay(expiryMs int64) time.Time {
-	if expiryMs == 0 {
-		return time.Time{}
-	}
-	return holdfast.WallTime(expiryMs - dayEndsAfterUTC.Milliseconds())
 }
 
 // validateVoucherShop refuses all that would make a voucher cost more or less than it is worth, or treat it as a ticket.

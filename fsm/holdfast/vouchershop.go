@@ -36,6 +36,29 @@ func (t Ticket) IsUsableVoucher() bool {
 	return t.Voucher != nil && t.Valid() && t.Voucher.BalanceMinor > 0
 }
 
+// A day begins in UTC+14 and ends in UTC-12. A voucher is valid for its whole last day wherever its holder is.
+const (
+	dayBeginsBeforeUTC = 14 * time.Hour
+	dayEndsAfterUTC    = 36 * time.Hour
+)
+
+// VoucherExpiryMs returns when a voucher expires that is issued at a time, in Unix milliseconds. Without months it returns 0: never.
+func VoucherExpiryMs(issuedMs int64, validMonths uint8) int64 {
+	if validMonths == 0 {
+		return 0
+	}
+	issuedOn := time.UnixMilli(issuedMs).UTC().Add(dayBeginsBeforeUTC).Truncate(24 * time.Hour)
+	return issuedOn.AddDate(0, int(validMonths), 0).Add(dayEndsAfterUTC).UnixMilli()
+}
+
+// LastVoucherDay returns the last day before a result of VoucherExpiryMs, at midnight UTC. It is zero for 0.
+func LastVoucherDay(expiryMs int64) time.Time {
+	if expiryMs == 0 {
+		return time.Time{}
+	}
+	return WallTime(expiryMs - dayEndsAfterUTC.Milliseconds())
+}
+
 // CreditName is the ReceiptLine.Name of credit.
 const CreditName = "Credit"
 

@@ -95,7 +95,8 @@ func (part purchasePart) When() string { return eventinfo.When(part.Summary.Spec
 
 // IsRefundable reports whether the refund form has anything to offer.
 func (v purchaseView) IsRefundable() bool {
-	return v.Purchase.Balance.KeptMinor > 0 ||
+	// What is kept of a voucher was spent, and cannot go back.
+	return v.Purchase.Balance.KeptMinor > 0 && !v.Purchase.Summaries[0].Spec.Vouchers.Enabled ||
 		slices.ContainsFunc(v.Purchase.Dates(), func(date ordersummary.Date) bool { return !date.Tickets[0].Order.EventCancelled() })
 }
 

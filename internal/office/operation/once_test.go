@@ -334,7 +334,7 @@ var withoutKey = []*organizer.Row{
 	organizer.CreateRefundFile.Row, organizer.ConfirmRefundFile.Row, organizer.DiscardRefundFile.Row,
 	organizer.SetDeduction.Row, organizer.EraseBuyer.Row, organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
 	organizer.CreateAPIKey.Row, organizer.UndoScan.Row, organizer.CreateWebhook.Row,
-	organizer.CopyShow.Row, organizer.RepeatDate.Row,
+	organizer.CopyShow.Row, organizer.RepeatDate.Row, organizer.SetUpVouchers.Row,
 	organizer.StopRehearsal.Row,                            // see TestARehearsalStartsAndStopsOnce
 	organizer.ConnectPaymentAccount.Row,                    // see TestKeysOfAnAccountAreCheckedAndNeverComeBack
 	organizer.ConfirmPaymentAccount.Row,                    // see TestAFormerOwnersAccountTakesNoNewEvents

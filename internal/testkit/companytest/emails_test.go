@@ -52,6 +52,8 @@ var reversals = map[string]struct{ toldBy, why string }{
 	"waitlist_message": {why: undoneByAnother},
 
 	"bank_details_changed": {why: undoneByAnother},
+	"voucher_replaced":     {why: undoneByAnother},
+	"voucher_expiring":     {why: "a voucher's expiry never changes"},
 
 	"dispute_won":        {why: "a new dispute has its own email"},
 	"recalled":           {why: "a new transfer has its own email"},

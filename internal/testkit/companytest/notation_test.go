@@ -184,8 +184,9 @@ var (
 	// come first, because a part of them can look like a short one.
 	randomTexts = []*regexp.Regexp{
 		regexp.MustCompile(`(/[^\s?]*\?(?:t|v|m|token|confirm|cursor)=|&t=)([\w.%-]+)`),
-		regexp.MustCompile(`()\b(MII[\w-]{100,}|HF[A-Z2-7]{100,})`), // a token with a certificate, or a ticket's code
-		regexp.MustCompile(`^()([\w+/]{43}=|[\w-]{60,}\.[\w-]+)$`),  // a key, or a signed token
+		regexp.MustCompile(`()\b(MII[\w-]{100,}|HF[A-Z2-7]{100,})`),  // a token with a certificate, or a ticket's code
+		regexp.MustCompile(`^()([\w+/]{43}=|[\w-]{60,}\.[\w-]+)$`),   // a key, or a signed token
+		regexp.MustCompile(`()\b((?:[3-9A-Y]{4}-){3}[3-9A-Y]{4})\b`), // a voucher's code
 		regexp.MustCompile(`\b((?:pi|eff|buyer|contact|scan|rh|wh|msg)_)([0-9A-Za-z]+)\b`),
 		regexp.MustCompile(`\b((?:mailbox|network|domain|card|name)-)([0-9a-f]{16})\b`),
 		regexp.MustCompile(`\b(RB)(\d{12})`), // a file of refunds

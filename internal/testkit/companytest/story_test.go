@@ -39,6 +39,7 @@ var chapters = []struct {
 	{"waiting", (*transcript).waitForTickets},
 	{"evening", (*transcript).closeTheDay},
 	{"touts", (*transcript).keepToutsOut},
+	{"vouchers", (*transcript).sellVouchers},
 }
 
 // cast has what later chapters need of earlier ones.

@@ -472,6 +472,8 @@ var notInTranscript = map[string]string{
 	"operation listBankTransfers": inTransferTests, "operation recordBankTransfer": inTransferTests,
 	"email bank_transfer_reminder": inTransferTests,
 
+	"email voucher_expiring": "it comes after a year at the earliest; see voucher_shop_test.go of fsm",
+
 	"request openAPI":           "it is openapi.yaml",
 	"request stream":            "it never ends",
 	"request postDonation":      "the company takes no donations; see checkout_donation_test.go of frontend",
