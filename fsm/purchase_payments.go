@@ -94,7 +94,7 @@ func (s *state) providerPaymentOf(o *orderRecord, details *orderDetails) orderPa
 		p.Method = holdfast.Online
 		p.AmountMinor = s.payments.At(o.Payment).chargeMinor()
 		p.AtMs = max(p.AtMs, s.payments.At(o.Payment).StartedMs)
-	case o.Kind == holdfast.SoldByPayment && !s.eventOf(o).paymentRules.Enabled():
+	case o.Kind == holdfast.SoldByPayment && !s.eventOf(o).spec.PaymentRules.Enabled(): // Restore asks before anything is derived
 		p.Method = holdfast.External
 		p.AmountMinor = details.Quote.TotalMinor
 	}
