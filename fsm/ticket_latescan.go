@@ -75,9 +75,33 @@ func (s *state) ticketAsOf(o *orderRecord, index int, atMs int64) (version uint3
 			version++
 		}
 	}
+	if o.Kind == holdfast.SoldByTransfer {
+		unpaid = !s.wasPaidByTransfer(o, &details, atMs)
+	}
 	// trimHistory drops a change only if no email but the newest is left.
 	incomplete := details.HistoryCount >= holdfast.HistoryMax && emails <= 1
 	return version, !incomplete && !ended && !returned && !disputed && !unpaid
+}
+
+// wasPaidByTransfer reports whether the order of a bank transfer had its money at a time. One that has bought nothing never had.
+func (s *state) wasPaidByTransfer(o *orderRecord, details *orderDetails, atMs int64) bool {
+	var dueMinor int64
+	if o.SoldAtMs <= atMs {
+		dueMinor = details.Quote.TotalMinor // the sale has no record among the entries
+	}
+	for _, entry := range s.entriesOf(details) {
+		if entry.AtMs <= atMs {
+			for _, part := range s.entryParts(o, &details.Quote, entry) {
+				dueMinor += part.Amounts.Total()
+			}
+		}
+	}
+	for _, p := range s.paymentsFor(o, details) {
+		if p.AtMs <= atMs {
+			dueMinor -= p.AmountMinor - p.SurplusMinor
+		}
+	}
+	return s.isInvoiced(details) && dueMinor <= 0
 }
 
 // settleLateEntry keeps the seat of a ticket that has entered from being sold, if that is still possible. It reports
