@@ -162,6 +162,12 @@ func (m *model) openInvoice(e *modelEvent, id holdfast.OrderID) (*modelHold, hol
 }
 
 func (m *model) recordPayment(e *modelEvent, c *command.RecordPayment) holdfast.Outcome {
+	if e.hasHadPart(c) {
+		return holdfast.OK
+	}
+	if l := m.transferWithoutOrder(e, c.Order); l != nil {
+		return m.receiveBankTransfer(e, l, c)
+	}
 	h := m.findOrder(e, c.Order)
 	if h == nil {
 		return holdfast.OrderUnknown
@@ -173,7 +179,6 @@ func (m *model) recordPayment(e *modelEvent, c *command.RecordPayment) holdfast.
 	if c.IsReturnedRefund {
 		surplus = amount
 	}
-	currency, _ := e.spec.Currency.Rule()
 	isTyped := c.BankEntry == holdfast.BankEntryID{}
 	switch {
 	case !isTyped && slices.ContainsFunc(o.payments, func(p holdfast.OrderPayment) bool { return p.BankEntry == c.BankEntry }):
@@ -182,26 +187,33 @@ func (m *model) recordPayment(e *modelEvent, c *command.RecordPayment) holdfast.
 		return holdfast.InvoiceNotOpen
 	case o.state == holdfast.OrderCapturing || o.state == holdfast.OrderUnpaid:
 		return holdfast.OrderNotPaid
-	case cmp.Or(c.ExpectedDueMinor, due) != due, surplus > 1<<40, isTyped && amount != due && amount%currency.ChargeStep != 0:
+	case e.isMistaken(c, due):
 		return holdfast.AmountMismatch
 	case due > 0 && amount-surplus == due:
 	case len(o.allPayments()) >= m.limits.PaymentsPerOrderMax:
 		return holdfast.LedgerFull
 	}
-	method := cmp.Or(c.Method, holdfast.ByBankTransfer)
-	m.addPayment(o, holdfast.OrderPayment{Method: method, AmountMinor: amount, Reference: c.Reference, Author: m.author,
-		SurplusMinor: surplus, IsReturnedRefund: c.IsReturnedRefund, BankEntry: c.BankEntry, BookedOn: holdfast.WallTime(c.BookedMs)})
-	if surplus > 0 {
-		r := m.addRefund(nil, h, surplus)
-		r.payer = h
-		r.Method = method
-		r.Payment = uint16(len(o.allPayments()))
-		r.IsSurplus = true
-	}
+	m.takeMoney(h, holdfast.OrderPayment{Method: cmp.Or(c.Method, holdfast.ByBankTransfer), AmountMinor: amount, Reference: c.Reference,
+		Author: m.author, IsReturnedRefund: c.IsReturnedRefund, BankEntry: c.BankEntry, BookedOn: holdfast.WallTime(c.BookedMs)})
 	return holdfast.OK
 }
 
+// isMistaken reports whether staff have expected another amount to be due, or have typed one that cannot be right.
+func (e *modelEvent) isMistaken(c *command.RecordPayment, due int64) bool {
+	currency, _ := e.spec.Currency.Rule()
+	amount := cmp.Or(c.AmountMinor, due)
+	surplus := amount - due
+	if c.IsReturnedRefund {
+		surplus = amount
+	}
+	isMistyped := c.BankEntry == holdfast.BankEntryID{} && amount != due && amount%currency.ChargeStep != 0
+	return cmp.Or(c.ExpectedDueMinor, due) != due || surplus > 1<<40 || isMistyped
+}
+
 func (m *model) correctPayment(e *modelEvent, c *command.CorrectPayment) holdfast.Outcome {
+	if l := m.transferWithoutOrder(e, c.Order); l != nil {
+		return l.transfer.reversePart(c)
+	}
 	h := m.findOrder(e, c.Order)
 	if h == nil {
 		return holdfast.OrderUnknown

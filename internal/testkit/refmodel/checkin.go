@@ -147,7 +147,7 @@ func (m *model) wasValid(e *modelEvent, s *modelScan) bool {
 	if len(e.orderOf(s.ticket).order.entries) > holdfast.HistoryMax {
 		return false
 	}
-	then := pastTicket{valid: !s.ticket.cameSuspended} // a door's clock may be so slow that it is before the sale
+	then := pastTicket{valid: !s.ticket.cameUnpaid} // a door's clock may be so slow that it is before the sale
 	for _, past := range s.ticket.past {
 		if past.fromMs <= atMs {
 			then = past

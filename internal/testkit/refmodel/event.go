@@ -11,7 +11,7 @@ import (
 // This file implements the reference model's events and seats, and the commands with which an organizer changes them.
 
 type modelEvent struct {
-	paymentLinks []*modelPaymentLink // oldest first
+	paymentLinks []*modelPaymentLink // with the bank transfers, oldest first
 
 	id           holdfast.EventID
 	overrides    *eventspec.Date // nil unless it follows record

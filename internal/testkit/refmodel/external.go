@@ -191,7 +191,7 @@ func (m *model) importOrder(e *modelEvent, c *command.ImportOrder) holdfast.Outc
 	for i, t := range o.tickets {
 		t.Import = c.Tickets[i].Import
 		e.giveCode(t, c.Tickets[i].Code, 0)
-		t.cameSuspended = t.Import.State == holdfast.ImportSuspended
+		t.cameUnpaid = t.Import.State == holdfast.ImportSuspended
 		if true {
 		}
 	}
@@ -223,7 +223,7 @@ func (m *model) updateImport(e *modelEvent, c *command.UpdateImport) holdfast.Ou
 	}
 	t.Import = c.Import
 	if m.wallMs == h.order.soldMs {
-		t.cameSuspended = c.Import.State == holdfast.ImportSuspended
+		t.cameUnpaid = c.Import.State == holdfast.ImportSuspended
 	}
 	if isNew && t.Holder.IsZero() {
 		t.Version++

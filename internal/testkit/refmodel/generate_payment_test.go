@@ -90,7 +90,8 @@ func (d *driver) drawRef(t *dice, p *modelPayment) string {
 
 func (d *driver) sell(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, mayPay)
-	if isOrder(held) && held.order.kind != holdfast.SoldByExchange && often(t, "the same again", 1, 2) && held.order.kind != holdfast.SoldElsewhere {
+	if isOrder(held) && held.order.kind != holdfast.SoldByExchange && often(t, "the same again", 1, 2) && held.order.kind != holdfast.SoldElsewhere &&
+		held.order.kind != holdfast.SoldByTransfer {
 		sale := held.sale()
 		return &command.Sell{Header: h, Hold: held.id, SaleKind: sale.kind, Attempt: sale.attempt,
 			Amount: sale.amount, Payment: sale.ref}

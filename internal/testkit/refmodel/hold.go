@@ -225,6 +225,9 @@ func (m *model) expireHolds() {
 				m.earliestDeadline = min(m.earliestDeadline, h.deadline)
 				continue
 			}
+			if m.waitForStatement(h) {
+				continue
+			}
 			switch h.state {
 			case holdfast.HoldHeld:
 				m.expire(h)
@@ -277,7 +280,7 @@ func (m *model) openHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.Buyer
 	case h.state != holdfast.HoldHeld:
 		return nil, holdfast.HoldInPayment
 	case h.openLink() != nil:
-		return nil, holdfast.HoldHasPaymentLink
+		return nil, h.openLink().refusal()
 	}
 	return h, holdfast.OK
 }
@@ -296,6 +299,9 @@ func (m *model) endHold(h *modelHold, endReason holdfast.Outcome) {
 		h.change.from.order.pending = nil
 	}
 	m.abandonAttempt(h)
+	if h.hasBankTransfer() {
+		defer m.endBankTransfer(h.event, h.openLink())
+	}
 	if h.openLink() != nil {
 		m.endPaymentLink(h, endReason)
 	}

@@ -134,6 +134,7 @@ func (m *model) postponeEvent(e *modelEvent, c *command.PostponeEvent) holdfast.
 		p.orders = latest.orders
 		p.atMs = latest.atMs
 	} else {
+		m.cancelBankTransfers(e)
 		if next.Postponed.FirstMs == 0 {
 			next.Postponed.FirstMs = next.Postponed.FromMs
 		}

@@ -255,6 +255,9 @@ func (d *driver) compareHolds(t *dice, e *modelEvent) {
 			want = holdfast.PaymentLinkOutdated
 		}
 		must(t, "the state and the amount of a payment link", []any{got.State, got.Amount}, []any{want, l.Amount})
+		if !l.isLink() {
+			d.compareBankTransfer(t, e, l, *got.Transfer)
+		}
 	}
 }
 

@@ -36,6 +36,9 @@ func (m *model) offloadEvent(e *modelEvent, c *command.OffloadEvent) holdfast.Ou
 	cold := &modelCold{parcel: m.pack(e)}
 	for _, date := range cold.parcel.dates {
 		m.cold[date.id] = cold
+		for _, l := range date.paymentLinks {
+			l.forgetBuyer()
+		}
 	}
 	return holdfast.OK
 }
@@ -71,7 +74,7 @@ func (e *modelEvent) isFinished() bool {
 func (m *model) goesOn(e *modelEvent) bool {
 	waits := func(h *modelHold) bool { return h.order == nil || h.deadline != 0 }
 	disputed := func(p *modelPayment) bool { return p.anyDispute(holdfast.DisputeInquiry, holdfast.DisputeOpened) }
-	return !e.isFinished() || len(e.effects) > 0 ||
+	return !e.isFinished() || len(e.effects) > 0 || m.awaitsLateMoney(e) ||
 		slices.ContainsFunc(m.holdsIn(e), waits) || slices.ContainsFunc(e.payments, disputed)
 }
 

@@ -62,8 +62,8 @@ type modelTicket struct {
 
 	exchanged bool
 
-	cameSuspended bool // it was so at the end of the millisecond of its import
-	codes         []holdfast.ExternalCode
+	cameUnpaid bool // it was suspended at the end of the millisecond of its import, or its transfer has bought nothing
+	codes      []holdfast.ExternalCode
 }
 
 func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
@@ -79,6 +79,8 @@ func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
 	case h.isSuspended():
 		return holdfast.TicketDisputed
 	case o.state == holdfast.OrderUnpaid || o.state == holdfast.OrderCancelled, t.Import.State == holdfast.ImportSuspended:
+		return holdfast.TicketUnpaid
+	case o.kind == holdfast.SoldByTransfer && o.invoiceDue() > 0:
 		return holdfast.TicketUnpaid
 	}
 	return holdfast.TicketValid

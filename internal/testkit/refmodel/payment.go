@@ -184,8 +184,8 @@ func (m *model) checkAttempt(h *modelHold, c *command.BeginPayment) holdfast.Out
 		return holdfast.HoldInPayment
 	case h.order != nil && h.order.state != holdfast.OrderUnpaid:
 		return holdfast.HoldAlreadySold
-	case h.openLink() != nil && c.Promo != holdfast.PromoCode{}:
-		return holdfast.HoldHasPaymentLink
+	case h.openLink() != nil && (c.Promo != holdfast.PromoCode{} || !h.openLink().canBePaidOnline()):
+		return h.openLink().refusal()
 	case !again && c.Attempt != h.attempt+1:
 		return holdfast.AttemptStale
 	case !e.takesPayments() && (h.seatsPrice() == 0 || c.Amount != e.money(h.seatsPrice())):
@@ -238,7 +238,7 @@ func (m *model) void(p *modelPayment) {
 }
 
 func (m *model) cancelPayment(e *modelEvent, c *command.CancelPayment) holdfast.Outcome {
-	if _, outcome := m.openHold(e, c.Hold, c.Buyer); outcome == holdfast.HoldHasPaymentLink {
+	if _, outcome := m.openHold(e, c.Hold, c.Buyer); outcome == holdfast.HoldHasPaymentLink || outcome == holdfast.HoldAwaitsTransfer {
 		return holdfast.OK
 	} else if outcome != holdfast.HoldInPayment {
 		return outcome
@@ -367,7 +367,7 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		return holdfast.HoldAlreadySold
 	}
 	if h.openLink() != nil && !online && h.state == holdfast.HoldHeld {
-		return holdfast.HoldHasPaymentLink
+		return h.openLink().refusal()
 	}
 	if h.change != nil {
 		return m.sellChange(h, c)

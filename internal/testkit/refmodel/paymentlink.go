@@ -14,7 +14,8 @@ import (
 type modelPaymentLink struct {
 	holdfast.PaymentLink // without what follows from its hold
 	discount             holdfast.Discount
-	bill                 modelBill // of a sale
+	bill                 modelBill          // of a sale
+	transfer             *modelBankTransfer // nil unless it is a buyer's bank transfer
 }
 
 func (e *modelEvent) paymentLink(id holdfast.HoldID) *modelPaymentLink {
@@ -66,8 +67,9 @@ func (m *model) sendPaymentLink(e *modelEvent, c *command.SendPaymentLink) holdf
 		return outcome
 	}
 	due, outcome := m.dueWith(h, c.Discount)
-	ended := first(e.paymentLinks, func(l *modelPaymentLink) bool { return l.State != holdfast.PaymentLinkOpen })
-	isFull := len(e.paymentLinks) >= m.limits.PaymentLinksMax
+	links := filter(e.paymentLinks, (*modelPaymentLink).isLink)
+	ended := first(links, func(l *modelPaymentLink) bool { return l.State != holdfast.PaymentLinkOpen })
+	isFull := len(links) >= m.limits.PaymentLinksMax
 	switch {
 	case outcome != holdfast.OK:
 		return outcome

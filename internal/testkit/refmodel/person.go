@@ -21,6 +21,7 @@ func (m *model) correctPerson(e *modelEvent, c *command.CorrectPerson) holdfast.
 }
 
 func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outcome {
+	e.paymentLink(c.Hold).forgetBuyer()
 	if h := m.findOrder(e, c.Hold.Order()); h != nil {
 		m.eraseBuyer(h)
 		m.cancelLink(h.order.pending)

@@ -21,6 +21,10 @@ var ruleOf = byKind(
 	forEvent((*model).cancelPaymentLink),
 	forEvent((*model).cancelInvoice),
 
+	forEvent((*model).beginBankTransfer),
+	forEvent((*model).decideBankTransfer),
+	forEvent((*model).coverBankTransfers),
+
 	forEvent((*model).beginPayment),
 	forEvent((*model).cancelPayment),
 	forEvent((*model).attachPayment),

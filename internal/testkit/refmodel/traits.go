@@ -132,7 +132,7 @@ func (m *model) checkPersonOf(h *modelHold, traits holdfast.Traits) holdfast.Out
 	if traits == (holdfast.Traits{}) { // as in a sale by staff
 		return holdfast.OK
 	}
-	if h.openLink() != nil { // bans apply, but no limit
+	if h.hasPaymentLink() { // bans apply, but no limit
 		return m.checkPerson(h.event, traits, 0, h)
 	}
 	r := tierRequest{units: h.units, own: h}
@@ -174,6 +174,7 @@ func (m *model) decideGroup(e *modelEvent, c *command.DecideGroup) holdfast.Outc
 		delete(e.retainedBans, c.Group())
 	}
 	for _, date := range dates {
+		m.cancelBannedTransfers(date)
 		if c.Decision == holdfast.BannedAndCancelled && len(date.orders) > 0 {
 			date.toSweep[holdfast.NotificationBanned] = len(date.orders)
 		}

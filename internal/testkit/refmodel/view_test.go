@@ -58,7 +58,9 @@ func (m *model) holdView(h *modelHold, v holdfast.Hold) holdfast.Hold {
 	v.Deadline = h.deadline
 	v.Attempt = h.attempt
 	v.Extended = h.extended
-	v.HasPaymentLink = h.openLink() != nil
+	v.HasPaymentLink = h.hasPaymentLink()
+	v.HasBankTransfer = h.hasBankTransfer()
+	v.OffersBankTransfer = h.openLink() == nil && m.offersBankTransfer(h)
 	bill := h.bill(holdfast.PromoCode{})
 	if p := h.attemptInProgress(); p != nil {
 		bill = p.bill
