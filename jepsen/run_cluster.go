@@ -311,11 +311,12 @@ func (c *clusterRun) workloadShop() *workload.Shop {
 		return nil
 	}
 	return &workload.Shop{
-		Frontends: c.shop.Addresses,
-		Provider:  c.shop.SandboxURL,
-		Account:   cluster.ShopAccount,
-		Reconcile: c.shop.Reconcile,
-		Act:       c.shop.Act,
+		Frontends:  c.shop.Addresses,
+		Provider:   c.shop.SandboxURL,
+		Account:    cluster.ShopAccount,
+		MasterKeys: c.shop.MasterKeys,
+		Reconcile:  c.shop.Reconcile,
+		Act:        c.shop.Act,
 		Payments: func() ([]history.Charge, error) {
 			entries, err := c.shop.Payments()
 			if err != nil {

@@ -185,6 +185,7 @@ func (h *history) money() (all byMethod, atProvider int64) {
 		atProvider += p.CapturedMinor - p.RefundedMinor - p.DisputedMinor
 	}
 	all.add("payment", atProvider)
+	all.add("refund_due", -h.unsoldMinor)
 	for _, id := range h.orders {
 		o := h.Order(id)
 		all.add("invoice", o.Balance.DueMinor)
@@ -220,7 +221,7 @@ func (h *history) compareBooks(gross int64) {
 func (h *history) ledgerByMethod() (balances, documents byMethod) {
 	balances = byMethod{}
 	documents = byMethod{}
-	for year := h.Order(h.orders[0]).SoldAt.UTC().Year(); year <= time.Now().UTC().Year(); year++ {
+	for year := time.Now().Add(-24 * time.Hour).UTC().Year(); year <= time.Now().UTC().Year(); year++ {
 		request := query.PeriodRequest{Period: holdfast.Period(fmt.Sprint(year))}
 		ledger, err := report.Ledger(h.T.Context(), h.Cluster.Client, request)
 		must(h.T, err)

@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/testbank"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
@@ -35,13 +36,16 @@ import (
 // A history is a purchase, with all orders that changes have made of it.
 type history struct {
 	*webtest.FullShop
-	random *rand.Rand
-	buyer  *webtest.Browser // nil if staff have sold it
-	orders []string
-	latest map[string]organizer.Order // from the newest webhook of each order
-	steps  int
-	isOver bool     // a date is cancelled
-	till   byMethod // what the steps have taken and paid out as cashiers
+	random  *rand.Rand
+	buyer   *webtest.Browser // nil if staff have sold it
+	orders  []string
+	latest  map[string]organizer.Order // from the newest webhook of each order
+	steps   int
+	isOver  bool     // a date is cancelled
+	till    byMethod // what the steps have taken and paid out as cashiers, and on the bank account
+	account testbank.Account
+	// unsoldMinor is the money on the account that has bought nothing so far, and that no order of the purchase has.
+	unsoldMinor int64
 
 	calendar map[string]bool // by UID: whether the buyer's calendar shows the entry, after all emails so far
 }
@@ -114,10 +118,13 @@ func TestEverythingAgreesAboutAnOrder(t *testing.T) {
 func newHistory(t *testing.T, seed int, file, channel, promo string) *history {
 	h := &history{FullShop: webtest.NewFullShop(t, file), random: rand.New(rand.NewPCG(uint64(seed), 67)),
 		latest: map[string]organizer.Order{}, calendar: map[string]bool{}, till: byMethod{}}
-	if channel == "online" {
+	switch channel {
+	case "transfer":
+		h.buyByTransfer()
+	case "online":
 		h.buyer = webtest.NewBrowser(t)
 		h.orders = []string{h.BuyAs(h.buyer, 3, checkouthttp.CheckoutRequest{Email: "ann@example.org", Name: "Ann", Promo: promo})}
-	} else {
+	default:
 		h.orders = []string{webtest.StaffCall(h.FullShop, organizer.Sell, organizer.SellRequest{
 			EventAction: organizer.EventAction{Event: "first"}, Selection: organizer.Selection{General: 3, Section: "Good"},
 			By: channel, Name: "Ann", Email: "ann@example.org"}).Order}
@@ -125,7 +132,12 @@ func newHistory(t *testing.T, seed int, file, channel, promo string) *history {
 	if channel == "cash" || channel == "card" {
 		h.till.add(channel, h.Order(h.orders[0]).Amount.AmountMinor)
 	}
-	h.compareMessages(historyStep{name: "the sale", emails: "paid invoiced", hooks: "? paid invoiced captured"})
+	sale := historyStep{name: "the sale", emails: "paid invoiced", hooks: "? paid invoiced captured"}
+	if len(h.Order(h.orders[0]).Refunds) > 0 { // of a surplus
+		sale.emails += " refunded"
+		sale.hooks += " refund_granted"
+	}
+	h.compareMessages(sale)
 	h.compareAll()
 	return h
 }
@@ -453,7 +465,9 @@ func (h *history) compareMessages(step historyStep) []webtest.SentEmail {
 			t.Errorf("%s: %d is due, and the email says:\n%s", step.name, o.Balance.DueMinor, text)
 		}
 		for _, entry := range calendarEntry.FindAllStringSubmatch(string(email.Calendar), -1) {
-			h.calendar[entry[1]] = !strings.Contains(entry[0], "STATUS:CANCELLED")
+			if slices.Contains(h.orders, o.ID.String()) { // and not another buyer's
+				h.calendar[entry[1]] = !strings.Contains(entry[0], "STATUS:CANCELLED")
+			}
 		}
 	}
 	return emails
@@ -467,7 +481,7 @@ func (h *history) compareRefundsIn(email webtest.SentEmail, step historyStep) {
 	var untold int64
 	sums := map[string]int64{}
 	for _, r := range email.Refunds {
-		sums[sentenceOf(r.State, r.Method, 0)] += r.AmountMinor
+		sums[sentenceAbout(r, 0)] += r.AmountMinor
 		if r.Method == holdfast.Online && r.State != holdfast.RefundIsOffset {
 			untold += r.AmountMinor
 		}
@@ -478,8 +492,8 @@ func (h *history) compareRefundsIn(email webtest.SentEmail, step historyStep) {
 	}
 	isRight := len(email.Refunds) == 0 || untold == 0
 	for _, r := range email.Refunds {
-		sum := sums[sentenceOf(r.State, r.Method, 0)]
-		isRight = isRight && strings.Contains(text, sentenceOf(r.State, r.Method, sum))
+		sum := sums[sentenceAbout(r, 0)]
+		isRight = isRight && strings.Contains(text, sentenceAbout(r, sum))
 	}
 	if !isRight {
 		h.T.Errorf("%s: the email about %+v says:\n%s", step.name, email.Refunds, text)
@@ -501,6 +515,13 @@ func (h *history) compareCalendar(o *holdfast.Order) {
 	}
 }
 
+func sentenceAbout(r holdfast.Refund, minor int64) string {
+	if r.HasAccount {
+		return "The organizer will transfer " + webtest.Euros(minor) + " back"
+	}
+	return sentenceOf(r.State, r.Method, minor)
+}
+
 // sentenceOf returns how buyers are told of refunded money, or "" if they are not.
 func sentenceOf(state holdfast.RefundState, method holdfast.PaymentMethod, minor int64) string {
 	if state == holdfast.RefundIsPaid && method != holdfast.Online {
@@ -520,6 +541,7 @@ func (h *history) compareAll() {
 	t := h.T
 	var sum holdfast.Balance
 	recorded := byMethod{}
+	recorded.add("transfer", h.unsoldMinor)
 	var orderFees int64
 	valid := 0
 	for _, id := range h.orders {
@@ -552,6 +574,16 @@ func (h *history) compareAll() {
 	for _, p := range h.Bank.Payments() {
 		recorded.add("online", p.RefundedMinor-p.CapturedMinor)
 	}
+	if reported := h.cashReports(); !maps.Equal(recorded, h.till) || !maps.Equal(reported, h.till) {
+		t.Errorf("the till has %v, the cash reports %v, and the orders %v more than the provider", h.till, reported, recorded)
+	}
+	if orderFees > orderFeeMinor {
+		t.Errorf("the purchase was charged %d in fees per order", orderFees)
+	}
+	h.compareStatement(sum)
+}
+
+func (h *history) cashReports() byMethod {
 	reported := byMethod{}
 	for _, day := range []time.Time{time.Now().Add(-24 * time.Hour), time.Now()} { // the test may pass midnight
 		for _, total := range webtest.StaffCall(h.FullShop, organizer.GetCashReport,
@@ -561,13 +593,7 @@ func (h *history) compareAll() {
 			}
 		}
 	}
-	if !maps.Equal(recorded, h.till) || !maps.Equal(reported, h.till) {
-		t.Errorf("the till has %v, the cash reports %v, and the orders %v more than the provider", h.till, reported, recorded)
-	}
-	if orderFees > orderFeeMinor {
-		t.Errorf("the purchase was charged %d in fees per order", orderFees)
-	}
-	h.compareStatement(sum)
+	return reported
 }
 
 func (h *history) compareStatement(sum holdfast.Balance) {
@@ -638,7 +664,7 @@ func (h *history) comparePages(o *holdfast.Order, page webtest.Response) {
 			if r.State != state {
 				continue
 			}
-			sums[sentenceOf(state, r.Method, 0)] += r.AmountMinor
+			sums[sentenceAbout(r.Refund, 0)] += r.AmountMinor
 			staff.WantText("<td>−" + webtest.Euros(r.AmountMinor))
 		}
 		for sentence, minor := range sums {

@@ -22,7 +22,7 @@
 //     an order; both sides agree on disputes; every unused payment is cancelled; payments reconcile finds no
 //     difference.
 //   - books: ledger, sales by payment method, cash report, statement and payout equal the provider's records and the
-//     workload's own till; each purchase has paid what its buyer agreed to, the order fee at most once, and has the
+//     workload's own till and bank account; each purchase has paid what its buyer agreed to, the order fee at most once, and has the
 //     right number of valid tickets. The test of agreement (TestEverythingAgrees… in internal/frontend) compares the
 //     same reports after every step.
 //   - responsive: while hostile clients attack the frontends, other visitors hold a seat within a second, or within

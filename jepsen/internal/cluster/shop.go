@@ -20,12 +20,14 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/simulation/localcluster"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
 // Shop is two frontends and a payment provider, all of them processes. It is safe for concurrent use.
 type Shop struct {
 	*localcluster.Shop
-	cluster *Cluster
+	MasterKeys *person.MasterKeys
+	cluster    *Cluster
 }
 
 // ShopAccount is the account at the simulated payment provider that receives the buyers' payments.
@@ -59,7 +61,11 @@ func (c *Cluster) OpenShop() (*Shop, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Shop{Shop: local, cluster: c}
+	secrets, err := local.Secrets()
+	if err != nil {
+		return nil, err
+	}
+	s := &Shop{Shop: local, MasterKeys: person.NewMasterKeys(secrets.Set), cluster: c}
 	return s, s.Await(20 * time.Second)
 }
 

@@ -7,7 +7,10 @@ type Books struct {
 	OrderFee  int64 // the show's fee per order
 	Purchases []Purchase
 	// Till is what the workload's cashiers have taken, less what they have paid out. It comes from their own requests.
+	// Its transfers are the balance of the workload's bank account.
 	Till ByMethod
+	// BankDebits counts the refunds that the bank has paid from SEPA files.
+	BankDebits int
 	// OutcomeLost is true if an outage has outlasted the id of a cashier's command. Till and Purchase.Refunded may then
 	// lack that command.
 	OutcomeLost bool
@@ -47,7 +50,7 @@ func (b *Books) Coverage() map[string]int {
 	if b == nil {
 		return nil
 	}
-	counts := map[string]int{}
+	counts := map[string]int{"refunds in SEPA files": b.BankDebits}
 	for _, p := range b.Purchases {
 		if len(p.Paid) > 0 {
 			counts[fmt.Sprintf("chains of %d changes", len(p.Paid)-1)]++

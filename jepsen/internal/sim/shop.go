@@ -157,10 +157,11 @@ func (s *shop) forWorkloads() *workload.Shop {
 			s.url(0),
 			s.url(1),
 		},
-		Provider:  providerURL,
-		Account:   providerAccount,
-		Transport: s,
-		Beacon:    &beacon,
+		Provider:   providerURL,
+		Account:    providerAccount,
+		Transport:  s,
+		MasterKeys: s.masterKeys,
+		Beacon:     &beacon,
 		Act: func(ref, act string) error {
 			err := s.provider.Act(payment.Ref(ref), sandbox.Act(act), sandbox.ActArguments{})
 			if payment.KindOf(err) == payment.WrongState {

@@ -87,6 +87,11 @@ func TestEveryKindOfChangeIsPlayed(t *testing.T) {
 			}
 		}
 	}
+	for _, what := range []string{"buyer's transfer: paid", "cancelled transfer: paid", "invoice: paid", "refunds in SEPA files"} {
+		if r.Counters[what] == 0 {
+			t.Errorf("the run has no %s", what)
+		}
+	}
 }
 
 // With immediate capture, a hold keeps its seats until its payment is cancelled. It must also end if the provider

@@ -34,7 +34,9 @@
 //   - box-office: a small event sells out, with refunds, disputes, a waitlist and changes of the queue. Checked: money,
 //     returned seats.
 //   - exchanges: buyers and staff change each purchase up to eight times over two dates, and add add-ons: online, in
-//     cash and by card, while a cashier refunds it. The run prints how many chains of each length it has reached.
+//     cash and by card, while a cashier refunds it. Invoices and transfers from the checkout are paid in parts, in excess
+//     or after their cancellation; clerks import overlapping statements at once, and refund with SEPA files. The run prints how
+//     many chains of each length it has reached.
 //     Checked: books; no buyer is told that their change is someone else's.
 //   - door: six clients scan, undo, transfer, recall, return, resell and refund the same four free tickets. Checked:
 //     each ticket as a sequential object: it enters once, and has one valid code.

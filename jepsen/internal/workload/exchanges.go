@@ -7,17 +7,19 @@ import (
 	"net/http"
 	"time"
 
+	organizerapi "github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/testkit/testbank"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
 // exchanges is a workload in which buyers and staff change purchases again and again, over two dates, while other staff
-// refund their tickets. This file has the show and its final reports, and exchanges_chain.go one purchase. check.Books
-// judges them.
+// refund their tickets. This file has the show and its final reports, exchanges_chain.go one purchase, and
+// exchanges_bank.go the money that goes through the bank. check.Books judges them.
 var exchanges = Workload{
 	Name: "exchanges", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (_ Job, err error) {
@@ -28,6 +30,9 @@ var exchanges = Workload{
 		}
 		if load.http.Transport == nil {
 			load.http.Transport = &http.Transport{MaxIdleConnsPerHost: chainsAtOnce}
+		}
+		if err := load.openOffice(ctx, e); err != nil {
+			return nil, err
 		}
 		for i, name := range []string{"exchanges", "exchanges-later"} {
 			if load.dates[i], err = openEvent(ctx, e, name, load.specOfDate(e, i)); err != nil {
@@ -54,15 +59,22 @@ type exchangeLoad struct {
 	show       string
 	http       *http.Client
 	books      history.Books // guarded by mu
+
+	office    organizerapi.Caller
+	account   testbank.Account
+	transfers []holdfast.HoldID // for which buyers have asked for a transfer; guarded by mu
 }
 
 // specOfDate gives the box another price on each date.
 func (load *exchangeLoad) specOfDate(e *Env, date int) eventspec.Spec {
 	windowMs := uint32(payWindow.Milliseconds())
 	spec := eventspec.Spec{
-		HoldRules: eventspec.HoldRules{HoldTTLMs: uint32(holdTTL.Milliseconds()), PayWindowMs: windowMs, SkipCoolDown: true},
+		Organization: exchangeOrganization,
+		Seller:       eventspec.Seller{Name: "Hall Ltd", PayTo: "IBAN " + testbank.IBAN},
+		HoldRules:    eventspec.HoldRules{HoldTTLMs: uint32(holdTTL.Milliseconds()), PayWindowMs: windowMs, SkipCoolDown: true},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: e.Shop.Account, PayAgainMs: windowMs,
 			AutoCaptureWindowMs: windowMs, FeePerOrderMinor: orderFee, FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true,
+			AllowInvoices: true, BankTransfer: true,
 			Promos: []eventspec.Promo{{Code: eventspec.PromoOf(promoCode), Bps: 1000}}},
 		Details: eventspec.Details{Show: load.show, Venue: eventspec.Venue{Name: "Hall"},
 			Starts: eventspec.LocalTime{UnixMs: e.Began.AddDate(1, 0, date).Truncate(time.Minute).UnixMilli()}},
@@ -107,10 +119,13 @@ func (load *exchangeLoad) addToTill(method holdfast.PaymentMethod, minor int64) 
 func (load *exchangeLoad) Finish(ctx context.Context) (*history.History, error) {
 	defer load.http.CloseIdleConnections()
 	h := &history.History{Head: load.head, Books: &load.books}
-	// The end of a change on the second date can cause a refund on the first.
-	h.Final.Settled = load.awaitSettled(ctx) && load.dates[1].awaitSettled(ctx) && load.awaitSettled(ctx)
 	s := &script{Env: load.Env, ctx: ctx, event: load.event}
 	days := map[time.Time]bool{}
+	load.importAll(s)
+	load.endTransfers(s, days)
+	// The end of a change on the second date can cause a refund on the first.
+	h.Final.Settled = load.awaitSettled(ctx) && load.dates[1].awaitSettled(ctx) && load.awaitSettled(ctx)
+	load.closeAccount(s)
 	for i := range load.books.Purchases {
 		p := &load.books.Purchases[i]
 		h.Steps += len(p.Steps)
@@ -160,6 +175,12 @@ func readFinalPurchase(s *script, p *history.Purchase, days map[time.Time]bool) 
 				p.Valid++
 			}
 		}
+		for _, payment := range o.Payments {
+			days[payment.At.UTC().Truncate(24*time.Hour)] = true
+		}
+		for _, refund := range o.RefundsIn(holdfast.RefundIsPaid) {
+			days[refund.PaidAt.UTC().Truncate(24*time.Hour)] = true
+		}
 		for _, entry := range o.Entries {
 			days[entry.At.UTC().Truncate(24*time.Hour)] = true
 			for _, part := range entry.Parts {
@@ -197,7 +218,9 @@ func (load *exchangeLoad) readCashReports(ctx context.Context, days map[time.Tim
 			return err
 		}
 		for _, total := range totals {
-			load.books.CashReport[total.By] += total.NetMinor()
+			if total.By != holdfast.SoldByInvoice.String() { // its money counts when it is paid
+				load.books.CashReport[total.By] += total.NetMinor()
+			}
 		}
 	}
 	return nil

@@ -30,6 +30,7 @@ type chain struct {
 	load   *exchangeLoad
 	staff  *script
 	buyer  *visitor.Visitor // nil if staff have sold it
+	number int              // of its customer
 	random *rand.Rand
 	record history.Purchase
 	// hasTillMoney is true once staff have taken money for it. They then name the method of every payout, so that the
@@ -56,12 +57,19 @@ func (load *exchangeLoad) playChain(lc *loadClient) {
 	c := &chain{load: load, random: lc.random, record: history.Purchase{Tickets: 1 + lc.random.IntN(3)}}
 	load.withScript(func(s *script) {
 		c.staff = s
-		if lc.random.IntN(4) == 0 {
+		lc.buyerCount++
+		c.number = lc.number + chainsAtOnce*int(lc.buyerCount)
+		switch lc.random.IntN(8) {
+		case 0, 1:
 			c.sellAtCounter()
-		} else {
-			lc.buyerCount++
-			c.buyOnline(lc.number + chainsAtOnce*int(lc.buyerCount))
+		case 2:
+			c.sellByInvoice()
+		case 3, 4:
+			c.buyByTransfer()
+		default:
+			c.buyOnline()
 		}
+		defer c.payRefunds()
 		for range changesPerChain {
 			lc.pause(changePause)
 			if c.record.ID == "" || lc.shouldStop() || !c.change() {
@@ -123,17 +131,22 @@ func (c *chain) completeAtCounter(step *history.PurchaseStep, cmd command.Comman
 	}
 }
 
-func (c *chain) buyOnline(number int) {
+// holdOnline gives the chain its buyer.
+func (c *chain) holdOnline(ctx context.Context) (visitor.Hold, error) {
 	c.buyer = visitor.New(visitor.Config{Frontends: c.load.Shop.Frontends, Event: c.load.event.Name, HTTP: c.load.http,
-		Address: visitor.NumberedAddress(number), OnRetry: func(err error) { c.failed(err) }})
+		Address: visitor.NumberedAddress(c.number), OnRetry: func(err error) { c.failed(err) }})
+	wanted := visitor.General{Section: c.random.IntN(addOnSection), Count: c.record.Tickets}
+	return c.buyer.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{General: &wanted})
+}
+
+func (c *chain) buyOnline() {
 	ctx, cancel := context.WithTimeout(c.staff.ctx, webStepTimeout)
 	defer cancel()
-	wanted := visitor.General{Section: c.random.IntN(addOnSection), Count: c.record.Tickets}
-	hold, err := c.buyer.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{General: &wanted})
+	hold, err := c.holdOnline(ctx)
 	if c.failed(err) {
 		return
 	}
-	details := visitor.NumberedBuyer(number)
+	details := visitor.NumberedBuyer(c.number)
 	if c.random.IntN(3) == 0 {
 		details.Promo = promoCode
 	}
@@ -180,7 +193,7 @@ func (c *chain) change() bool {
 	var choices []wantedChange
 	for _, o := range readPurchase(c.staff, c.record.ID).Orders {
 		for _, t := range o.Tickets {
-			if t.Valid() && !t.AddOn {
+			if t.Valid() && !t.AddOn && !o.InvoiceOpen {
 				choices = append(choices, wantedChange{order: &o, ticket: t, date: c.load.dateOf(&o)})
 			}
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/simulation/visitor"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
@@ -41,6 +42,8 @@ type Shop struct {
 	// Reconcile runs holdfast's reconciliation, and returns the mismatches between the provider's payments and an
 	// event's orders.
 	Reconcile func(ctx context.Context, event string) ([]string, error)
+	// MasterKeys are those with which the frontends encrypt personal data.
+	MasterKeys *person.MasterKeys
 	// Repairs is true if the frontends reconcile so often that they make up for lost webhooks within a run.
 	Repairs bool
 	// ImmediateCapture is true if the provider takes the money when the buyer pays, before there is an order.
@@ -439,7 +442,8 @@ func (load *eventLoad) awaitSettled(ctx context.Context) bool {
 	defer cancel()
 	for ctx.Err() == nil {
 		e, err := load.Client.Event(ctx, load.event)
-		if err == nil && e.Total.Held+e.Total.Paying == 0 && !load.hasPendingEffects(ctx) &&
+		// The total has no add-ons, so it does not show the hold of a change that only adds one.
+		if err == nil && e.Holds+e.Total.Held+e.Total.Paying == 0 && !load.hasPendingEffects(ctx) &&
 			!load.hasUnpaidOrders(ctx) {
 			return true
 		}
