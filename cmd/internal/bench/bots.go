@@ -61,6 +61,7 @@ Each kind of attacker tries several numbers of entries, cards, networks and tick
   idle        keeps its sessions alive, or ignores its offers, from 1 to 4 networks
   hoard       holds seats for as long as it can and never pays, from 1 to 4 networks
   waitlist    hoard, and also through emailed offers of the waitlist; not in a ballot
+  transfer    hoard, but first chooses a bank transfer, which the event offers, and never sends it
   farm        buys with 20 cards from 500 networks
   idle-farm   idle, from 500 networks
   hoard-farm  hoard, from 500 networks
@@ -72,7 +73,8 @@ new mailboxes. Staff do nothing else. A tenth of the fans abandon their seats.
 All default times and the fans' pauses are divided by --speed. The 15 s for a late payment are not, which favours the hoarders.
 hoard-farm takes up to an hour, and the other sales 1 to 7 minutes each. A ballot's winners have as long to pay as a buyer has.
 Exit code 3: a script got more than its cards' limits, or a quarter of the tickets from one network, was not first in the review,
-or got returned seats; or a fan was refused or not served; or the campus had less than half the others' chance.`,
+or got returned seats, or reserved more than a tenth by transfer; or a fan was refused or not served; or the campus had less than
+half the others' chance.`,
 		Example: `  holdfast bench bots -o json
   holdfast bench bots --sales queue --attackers none,hoard`,
 		Args: cobra.NoArgs,
@@ -126,12 +128,13 @@ type botsReport struct {
 
 // botsSale is the result of one sale.
 type botsSale struct {
-	Sale     string                  `json:"sale"`
-	Attacker string                  `json:"attacker"`
-	Script   organizer.AttackResults `json:"script"` // with the tickets that staff have cancelled
-	Tactic   string                  `json:"tactic,omitempty"`
-	LimitMax int                     `json:"limit_total"` // what the script's cards and the share of its networks allow
-	Review   *botsReview             `json:"review,omitempty"`
+	Sale      string                  `json:"sale"`
+	Attacker  string                  `json:"attacker"`
+	Script    organizer.AttackResults `json:"script"` // with the tickets that staff have cancelled
+	Tactic    string                  `json:"tactic,omitempty"`
+	LimitMax  int                     `json:"limit_total"` // what the script's cards and the share of its networks allow
+	Review    *botsReview             `json:"review,omitempty"`
+	Transfers bots.TransferResults    `json:"transfers,omitzero"`
 
 	Fans       int            `json:"fans"`
 	FansServed int            `json:"fans_served"` // have had seats, also if they abandoned them
@@ -149,6 +152,7 @@ type botsSale struct {
 	// MostMs minus that of the sale without an attacker, at the speed of life.
 	DelayMs float64 `json:"delay_ms,omitempty"`
 
+	seats     int
 	lastError error // of a fan
 }
 
@@ -169,6 +173,8 @@ func (r botsReport) Table(w io.Writer) {
 		if s.Review != nil {
 			note = fmt.Sprintf("cancelled %q when fans had %d; it then bought %d", s.Review.Group, s.Review.FanTicketsBefore,
 				s.Review.ScriptTicketsAfter)
+		} else if s.Transfers.Asked > 0 {
+			note = fmt.Sprintf("%d of its %d holds got a transfer, with %d tickets", s.Transfers.Granted, s.Transfers.Asked, s.Transfers.Tickets)
 		} else if s.Attacker == campus {
 			note = fmt.Sprintf("the campus had %.2f of the others' chance", s.CampusChance)
 		}
@@ -198,6 +204,8 @@ func (s *botsSale) problem() string {
 		return "the review did not show the script first"
 	case s.Review != nil && s.Review.ScriptTicketsAfter > 0:
 		return "the script got returned seats"
+	case s.Transfers.Tickets > s.seats/10:
+		return fmt.Sprintf("the script reserved %d of %d tickets by transfer", s.Transfers.Tickets, s.seats)
 	case s.refused() > 0:
 		return fmt.Sprint("fans were refused: ", s.Refusals)
 	case s.Attacker == campus && s.CampusChance < 0.5:

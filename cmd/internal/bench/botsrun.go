@@ -154,6 +154,10 @@ func (r *botsRun) createEvent(ctx context.Context, entryTime time.Duration) erro
 	}
 	spec := file.Spec
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}
+	if r.attacker.ChoosesTransfers {
+		spec.PaymentRules.BankTransfer = true
+		spec.Seller = eventspec.Seller{Name: "Arena Ltd", PayTo: "IBAN DE02120300000000202051"}
+	}
 	r.shortenTimes(&spec, entryTime)
 	if r.forAttendees {
 		reserveForAttendees(&spec, entryTime)
@@ -315,6 +319,8 @@ func (r *botsRun) review(ctx context.Context, deadline time.Time) error {
 func (r *botsRun) count(opened time.Time) {
 	s := &r.result
 	s.Script = r.script.Results()
+	s.Transfers = r.script.Transfers()
+	s.seats = r.seats
 	s.Refusals = map[string]int{}
 	var waits []time.Duration
 	var chances []float64

@@ -45,6 +45,11 @@ var attackerKinds = []attackerKind{
 		{Networks: 1, Entries: 64, Hoards: true, UsesWaitlist: true},
 		{Networks: 4, Entries: 128, Hoards: true, UsesWaitlist: true},
 	}},
+	{"transfer", []bots.Attacker{
+		{Networks: 1, Entries: 64, Hoards: true, ChoosesTransfers: true},
+		{Networks: 4, Entries: 4, Hoards: true, ChoosesTransfers: true}, // so few that they make no queue themselves
+		{Networks: 4, Entries: 256, Hoards: true, ChoosesTransfers: true},
+	}},
 	{"farm", []bots.Attacker{{Networks: 500, Entries: 1000, Cards: 20}}},
 	{"idle-farm", []bots.Attacker{{Networks: 500, Entries: 500}}},
 	{"hoard-farm", []bots.Attacker{{Networks: 500, Entries: 500, Hoards: true}}},

@@ -28,7 +28,9 @@ type Attacker struct {
 	Method Method
 	// UsesWaitlist makes it leave gaps in all rows, so that it can wait for full orders and get their offers by email.
 	UsesWaitlist bool
-	Hoards       bool // it holds seats for as long as it can; otherwise one without cards only keeps its sessions alive
+	// ChoosesTransfers makes a hoarder ask for a bank transfer first, which keeps the seats for days.
+	ChoosesTransfers bool
+	Hoards           bool // it holds seats for as long as it can; otherwise one without cards only keeps its sessions alive
 }
 
 // A Method is a way to get tickets that identifies no payer.
@@ -87,6 +89,7 @@ type Script struct {
 	paid       []holdfast.HoldID
 	disguised  bool
 	nextGap    int // see takeGaps
+	transfers  TransferResults
 }
 
 // NewScript returns a script that makes this many entries. In a waiting room it replaces those that are used up, at most
@@ -225,6 +228,8 @@ func (s *Script) useSeats(ctx context.Context, a *agent, hold visitor.Hold) (don
 	switch {
 	case s.attacker.Cards > 0:
 		return s.buy(ctx, a, hold)
+	case s.attacker.ChoosesTransfers && s.reserveByTransfer(ctx, a, &hold):
+		return true
 	case s.attacker.Hoards:
 		hoard(ctx, a, hold)
 	default:
