@@ -41,6 +41,7 @@ func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
 	}
 	for _, e := range m.state.events {
 		m.updateTurnClock(e)
+		m.removeVouchersAfterRestore(e, c.Reconciled)
 		if c.Reconciled {
 			m.markOffersDue(e)
 		} else {

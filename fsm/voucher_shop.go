@@ -18,7 +18,7 @@ func init() {
 }
 
 // issueCredit sells one voucher for the amount, and books it under holdfast.TenderVoucher, as the refund's credit note does.
-// The sale may be paused.
+// The sale may be paused, also after a restore: no worker gets an effect then, and reconciliation issues credit that was lost.
 func (m *Machine) issueCredit(e *event, c *command.IssueCredit) holdfast.Outcome {
 	s := &m.state
 	id := holdfast.CreditOrderID(e.id, c.Refunded, c.Refund)
@@ -34,8 +34,6 @@ func (m *Machine) issueCredit(e *event, c *command.IssueCredit) holdfast.Outcome
 		return holdfast.OK
 	case e.spec.Status == eventspec.StatusDraft:
 		return holdfast.EventNotOpen
-	case s.pausedAfterRestore:
-		return holdfast.EventPaused
 	}
 	unit, found := m.unitForCredit(e)
 	if !found {

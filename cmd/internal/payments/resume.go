@@ -55,8 +55,13 @@ Exit code 3: sales have resumed, but some payments need your attention.`,
 					recovery.Skipped[0].Name,
 				)
 			}
+			if len(suspended) > 0 && (err == nil || force) { // after the payments, which can bring orders back
+				var vouchersErr error
+				out.Vouchers, vouchersErr = reconcileVouchers(cmd.Context(), c)
+				err = errors.Join(err, vouchersErr)
+			}
 			if err != nil && !force {
-				if len(out.Payments) > 0 {
+				if len(out.Payments)+len(out.Vouchers) > 0 {
 					_ = a.Print(out) // the error below matters more
 				}
 				return err
@@ -169,9 +174,10 @@ func readEvents(ctx context.Context, c *client.Client) (events []view.Event, err
 }
 
 type resumedOutput struct {
-	Shards      []holdfast.ShardID `json:"shards"` // those that this call has resumed
-	Payments    []recoveredOutput  `json:"payments"`
-	Differences []reconcileOutput  `json:"differences"` // the events that still have some
+	Shards      []holdfast.ShardID    `json:"shards"` // those that this call has resumed
+	Payments    []recoveredOutput     `json:"payments"`
+	Differences []reconcileOutput     `json:"differences"` // the events that still have some
+	Vouchers    []voucherRepairOutput `json:"vouchers,omitempty"`
 }
 
 type recoveredOutput struct {
@@ -206,6 +212,11 @@ func (o resumedOutput) needAttention() (n int) {
 	for _, event := range o.Differences {
 		n += len(event.Differences)
 	}
+	for _, r := range o.Vouchers {
+		if r.Result.NeedsAttention() {
+			n++
+		}
+	}
 	return n
 }
 
@@ -228,6 +239,7 @@ func (o resumedOutput) Table(w io.Writer) {
 		event.Table(w)
 		console.Row(w)
 	}
+	printVoucherRepairs(w, o.Vouchers)
 	if len(o.Shards) == 0 && len(o.Payments) == 0 {
 		console.Row(w, "no shard is suspended")
 	}

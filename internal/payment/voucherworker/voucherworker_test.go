@@ -29,9 +29,11 @@ type site struct {
 	voucher    holdfast.TicketID
 }
 
-func inSite(t *testing.T, test func(*site)) {
+func inSite(t *testing.T, test func(*site)) { inSiteOf(t, testcluster.Config{Shards: 2}, test) }
+
+func inSiteOf(t *testing.T, cfg testcluster.Config, test func(*site)) {
 	testcluster.InBubble(t, func(t *testing.T) {
-		s := &site{T: t, cluster: testcluster.New(t, testcluster.Config{Shards: 2})}
+		s := &site{T: t, cluster: testcluster.New(t, cfg)}
 		s.Client = s.cluster.Client()
 		s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.Client))
 		s.shop, s.voucher = s.newVoucher("acme")
