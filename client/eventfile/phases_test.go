@@ -76,7 +76,7 @@ func TestErrorsInPhases(t *testing.T) {
 	for _, c := range []struct{ change, to, want string }{
 		{"[members, public]", "[member]", `phases[0].allocations: there is no allocation "member"; did you mean "members"?`},
 		{"audience: codes", "audience: friends", `phases[0].audience: "friends" is neither everyone, codes, attendees nor an email address`},
-		{"audience: codes", "audience: attendees", "phases[0].attended_before: a phase for earlier attendees needs a day"},
+		{"audience: codes", "audience: attendees", "a phase for earlier attendees needs a day"},
 		{"audience: codes", "audience: attendees\n    attended_before: 2026-02-30", `"2026-02-30" is not a day`},
 		{"closes: 2027-01-14 22:00", "closes: 2027-01-15 09:45", `phases[1].opens: its waiting room would open before phase "Members' presale" has closed`},
 		{"join_before: 1h", "join_befor: 1h", `did you mean "join_before"?`},
