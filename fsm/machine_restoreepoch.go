@@ -24,6 +24,11 @@ func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
 	case c.RestoreEpoch < m.state.restoreEpoch, c.RestoreEpoch > m.state.restoreEpoch && c.Reconciled:
 		return holdfast.RestoreEpochStale
 	case c.RestoreEpoch == m.state.restoreEpoch && !(m.state.pausedAfterRestore && c.Reconciled):
+		if m.state.pausedAfterRestore && c.EndVoucherPayments {
+			for _, e := range m.state.events {
+				m.removeVouchersAfterRestore(e, true)
+			}
+		}
 		return holdfast.OK
 	}
 

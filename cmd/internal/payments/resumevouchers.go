@@ -46,7 +46,7 @@ var voucherRepairTexts = map[voucherworker.Finding]string{
 	voucherworker.Overdrawn:       "orders have spent this much more than the voucher was worth: tell the organizer",
 	voucherworker.VoucherLost:     "the voucher that has paid is lost: tell the organizer",
 	voucherworker.CreditMissing:   "the credit cannot be issued: have the organizer give the buyer a voucher",
-	voucherworker.RefundMissing:   "the credit is valid, but its refund is lost: tell the organizer",
+	voucherworker.RefundMissing:   "the refund is lost, so its credit is withdrawn: have the organizer repeat it",
 }
 
 func printVoucherRepairs(w io.Writer, repairs []voucherRepairOutput) {

@@ -25,16 +25,16 @@ func (w Worker) issueCredit(ctx context.Context, e holdfast.Effect) error {
 	if err != nil {
 		return err
 	}
-	credit := &command.IssueCredit{Refunded: e.Order, Refund: e.Refund, Amount: e.Amount, Card: e.Card}
+	found, err := voucher.CreditOf(ctx, w.Client, shop.ID, e.Order, e.Refund)
+	if err != nil {
+		return err
+	}
+	credit := &command.IssueCredit{Refunded: found.Refunded, Refund: e.Refund, Amount: e.Amount, Card: e.Card}
 	// The order can have only a few keys, so none is made while the shop does not answer, or for credit that exists.
-	id := holdfast.CreditOrderID(shop.ID, e.Order, e.Refund)
-	switch _, err := w.Client.GetOrder(ctx, shop, id); {
-	case errors.Is(err, holdfast.NotFound):
-		if err := w.addBuyer(ctx, credit, e.Event, event.Spec.Organization, id); err != nil {
+	if !found.Exists {
+		if err := w.addBuyer(ctx, credit, &e, event.Spec.Organization, found.ID.Order); err != nil {
 			return err
 		}
-	case err != nil:
-		return err
 	}
 	_, err = conn.Of(w.Client).Submit(ctx, shop, credit)
 	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok {
@@ -45,11 +45,11 @@ func (w Worker) issueCredit(ctx context.Context, e holdfast.Effect) error {
 
 // addBuyer addresses credit, whose order will have an id, to the buyer of the refunded order. Credit without a buyer is emailed to
 // nobody: staff print it from the refunded order's page.
-func (w Worker) addBuyer(ctx context.Context, credit *command.IssueCredit, refunded holdfast.EventRef, organization string, id holdfast.OrderID) error {
+func (w Worker) addBuyer(ctx context.Context, credit *command.IssueCredit, e *holdfast.Effect, organization string, id holdfast.OrderID) error {
 	if w.Vault == nil {
 		return nil
 	}
-	buyer, found, err := w.Vault.Lookup(ctx, person.StoreOf(w.Client), refunded, credit.Refunded.Hold())
+	buyer, found, err := w.Vault.Lookup(ctx, person.StoreOf(w.Client), e.Event, e.Order.Hold())
 	if err != nil || !found {
 		return err
 	}
@@ -57,7 +57,7 @@ func (w Worker) addBuyer(ctx context.Context, credit *command.IssueCredit, refun
 	switch {
 	case errors.Is(err, holdfast.ErrErased), errors.Is(err, holdfast.Denied): // earlier tries have used up its keys
 		w.Log.Error("credit is issued without an email address; give its order the buyer's", "order", id.String(),
-			"refunded", credit.Refunded.String(), "error", err)
+			"refunded", e.Order.String(), "error", err)
 		return nil
 	case err != nil:
 		return err

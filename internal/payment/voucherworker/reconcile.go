@@ -7,16 +7,18 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/store/voucher"
 )
 
 // This file makes voucher shops agree with the orders of other events after a restore, which can leave each shard at another moment.
 // An order says what it was paid with, so charges follow the orders. Credit that was issued may be spent already, so it stands if
-// its refund can be made again.
+// its refund can be made again. Otherwise it is withdrawn, or a later refund with the same number would take it for its own.
 
 // Finding says what Reconcile has found, and what it has done about it.
 type Finding string
@@ -32,7 +34,7 @@ const (
 	Overdrawn     Finding = "overdrawn"      // orders have spent more than the voucher was worth
 	VoucherLost   Finding = "voucher_lost"   // an order was paid with a voucher that does not exist
 	CreditMissing Finding = "credit_missing" // the voucher shop is lost, or refuses the credit
-	RefundMissing Finding = "refund_missing" // the refund of some credit is lost, and cannot be made again
+	RefundMissing Finding = "refund_missing" // the refund of some credit is lost, and cannot be made again: it is withdrawn
 )
 
 // NeedsAttention reports whether the books still differ.
@@ -62,8 +64,10 @@ func (w Worker) Reconcile(ctx context.Context, events []view.Event) ([]Repair, e
 	if !slices.ContainsFunc(events, func(e view.Event) bool { return e.Spec.Vouchers.Enabled }) {
 		return nil, nil
 	}
-	r := &reconciliation{Worker: w, ctx: ctx, events: events, vouchers: map[holdfast.TicketID]bool{}}
-	for _, step := range []func() error{r.readEvents, r.issueLostCredit, r.matchCreditWithRefunds, r.chargeForOrders, r.releaseOtherCharges} {
+	r := &reconciliation{Worker: w, ctx: ctx, events: events, vouchers: map[holdfast.TicketID]bool{},
+		credits: map[holdfast.OrderID]*credit{}}
+	steps := []func() error{r.endPayments, r.readEvents, r.matchCreditWithRefunds, r.issueLostCredit, r.chargeForOrders, r.releaseOtherCharges}
+	for _, step := range steps {
 		if err := step(); err != nil {
 			return r.repairs, fmt.Errorf("vouchers: %w", err)
 		}
@@ -77,12 +81,20 @@ type reconciliation struct {
 	events  []view.Event
 	repairs []Repair
 
-	restoredTo time.Time        // the earliest moment to which a shard was restored
-	orders     []refundedOrder  // of the events that are no voucher shops
-	spends     []spend          // of those orders
-	credits    []holdfast.Order // of the voucher shops
+	restoredTo time.Time       // the earliest moment to which a shard was restored
+	orders     []refundedOrder // of the events that are no voucher shops
+	spends     []spend         // of those orders
+	credits    map[holdfast.OrderID]*credit
 	vouchers   map[holdfast.TicketID]bool
-	withdrawn  []holdfast.Order
+}
+
+// A credit is an order of a voucher shop that a refund has made.
+type credit struct {
+	id          holdfast.TicketID
+	amount      holdfast.Money
+	issuedAt    time.Time
+	isWithdrawn bool
+	hasOrder    bool // the refunded order was found
 }
 
 // A refundedOrder is what is needed of an order to find its credit.
@@ -114,6 +126,20 @@ func (r *reconciliation) shopOf(e *view.Event) holdfast.EventRef {
 	return holdfast.EventRef{}
 }
 
+// endPayments makes sure that no order spends of a voucher after the orders are read.
+func (r *reconciliation) endPayments() error {
+	suspended, err := admin.Of(r.Client).SuspendedShards(r.ctx)
+	if err != nil {
+		return err
+	}
+	for shard, epoch := range suspended {
+		if _, err := conn.Of(r.Client).SubmitToShard(r.ctx, shard, &command.SetRestoreEpoch{RestoreEpoch: epoch, EndVoucherPayments: true}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // readEvents passes over offloaded events, which have had no sale and no refund for a long time.
 func (r *reconciliation) readEvents() error {
 	for i := range r.events {
@@ -136,6 +162,13 @@ func (r *reconciliation) readEvents() error {
 				return err
 			}
 			r.addOrder(e, shop, &o)
+			if o.SaleKind == holdfast.SoldAsCredit {
+				v, err := r.Client.GetVoucher(r.ctx, holdfast.TicketID{Order: o.ID, Number: 1})
+				if err != nil {
+					return err
+				}
+				r.credits[o.ID] = &credit{id: v.ID, amount: o.Amount, issuedAt: o.SoldAt, isWithdrawn: voucher.IsWithdrawn(&v)}
+			}
 		}
 	}
 	return nil
@@ -145,9 +178,6 @@ func (r *reconciliation) addOrder(e *view.Event, shop holdfast.EventRef, o *hold
 	if e.Spec.Vouchers.Enabled {
 		for _, t := range o.Tickets {
 			r.vouchers[o.TicketID(t)] = true
-		}
-		if o.SaleKind == holdfast.SoldAsCredit {
-			r.credits = append(r.credits, *o)
 		}
 	}
 	for _, p := range o.Payments {
@@ -162,17 +192,24 @@ func (r *reconciliation) addOrder(e *view.Event, shop holdfast.EventRef, o *hold
 
 func isCredit(refund holdfast.Refund) bool { return refund.Method == holdfast.ByVoucher }
 
-// creditOf returns the voucher that one of the order's refunds has become, in any shop of the organization.
-func (r *reconciliation) creditOf(o *refundedOrder, refund uint16) (id holdfast.TicketID, exists bool) {
+// creditOf is voucher.CreditOf for what was read, and looks in every shop of the organization.
+func (r *reconciliation) creditOf(o *refundedOrder, refund uint16) voucher.Credit {
+	in := func(shop holdfast.EventID) voucher.Credit {
+		found := voucher.FirstCredit(shop, o.id, refund)
+		for c := r.credits[found.ID.Order]; c != nil && c.isWithdrawn; c = r.credits[found.ID.Order] {
+			found = voucher.FirstCredit(shop, c.id.Order, refund)
+		}
+		found.Exists = r.credits[found.ID.Order] != nil
+		return found
+	}
 	for _, shop := range r.events {
 		if shop.Spec.Vouchers.Enabled && shop.Spec.Organization == o.event.Spec.Organization {
-			id = holdfast.TicketID{Order: holdfast.CreditOrderID(shop.ID, o.id, refund), Number: 1}
-			if r.vouchers[id] {
-				return id, true
+			if found := in(shop.ID); found.Exists {
+				return found
 			}
 		}
 	}
-	return holdfast.TicketID{Order: holdfast.CreditOrderID(o.shop.ID, o.id, refund), Number: 1}, false
+	return in(o.shop.ID)
 }
 
 func isRefusal(err error) bool { return errors.As(err, new(*holdfast.Refusal)) }
@@ -185,10 +222,11 @@ func (r *reconciliation) issueLostCredit() error {
 			if !isCredit(refund) {
 				continue
 			}
-			id, exists := r.creditOf(&o, refund.Number)
-			if exists {
+			found := r.creditOf(&o, refund.Number)
+			if found.Exists {
 				continue
 			}
+			id := found.ID
 			isPending, err := r.isCreditPending(&o, refund.Number)
 			if err != nil {
 				return err
@@ -198,7 +236,7 @@ func (r *reconciliation) issueLostCredit() error {
 			}
 			amount := holdfast.Money{AmountMinor: refund.AmountMinor, Currency: o.event.Spec.Currency}
 			if o.shop.ID != 0 {
-				_, err = conn.Of(r.Client).Submit(r.ctx, o.shop, &command.IssueCredit{Refunded: o.id, Refund: refund.Number, Amount: amount})
+				_, err = conn.Of(r.Client).Submit(r.ctx, o.shop, &command.IssueCredit{Refunded: found.Refunded, Refund: refund.Number, Amount: amount})
 			}
 			switch {
 			case o.shop.ID == 0, isRefusal(err):
@@ -223,65 +261,96 @@ func (r *reconciliation) isCreditPending(o *refundedOrder, refund uint16) (bool,
 	return false, nil
 }
 
-// matchCreditWithRefunds looks for the refund of each credit that was issued after some shard's data ends. The id of credit is a
-// hash, so it tries the numbers that each order's refunds may have had.
-func (r *reconciliation) matchCreditWithRefunds() error {
-	recent := map[holdfast.OrderID]holdfast.Order{}
-	for _, credit := range r.credits {
-		if !r.restoredTo.IsZero() && credit.SoldAt.After(r.restoredTo.Add(-clockSkewMax)) {
-			recent[credit.ID] = credit
-		}
+// isRecent reports whether credit was issued after some shard's data ends.
+func (r *reconciliation) isRecent(c *credit) bool {
+	return !r.restoredTo.IsZero() && c.issuedAt.After(r.restoredTo.Add(-clockSkewMax))
+}
+
+// refund returns the zero value if the order has no refund with this number.
+func (o *refundedOrder) refund(number uint16) (found holdfast.Refund) {
+	if at := slices.IndexFunc(o.refunds, func(x holdfast.Refund) bool { return x.Number == number }); at >= 0 {
+		found = o.refunds[at]
 	}
-	for i := 0; i < len(r.orders) && len(recent) > 0; i++ {
+	return found
+}
+
+func (o *refundedOrder) lastRefund() (number uint16) {
+	for _, refund := range o.refunds {
+		number = max(number, refund.Number)
+	}
+	return number
+}
+
+func (c *credit) isFor(refund holdfast.Refund) bool {
+	return isCredit(refund) && refund.AmountMinor == c.amount.AmountMinor
+}
+
+// matchCreditWithRefunds looks for the refund of each recent credit. The id of credit is a hash, so it tries the numbers that each
+// order's refunds may have had.
+func (r *reconciliation) matchCreditWithRefunds() error {
+	for i := 0; i < len(r.orders) && len(r.credits) > 0; i++ {
 		o := &r.orders[i]
-		for number := uint16(1); int(number) <= len(o.refunds)+lostRefundsMax; number++ {
-			id, _ := r.creditOf(o, number)
-			credit, isRecent := recent[id.Order]
-			delete(recent, id.Order)
-			if isRecent && (int(number) > len(o.refunds) || !isCredit(o.refunds[number-1])) {
-				if err := r.repeatRefund(o, number, &credit); err != nil {
+		for number := uint16(1); int(number) <= int(o.lastRefund())+lostRefundsMax; number++ {
+			if c := r.credits[r.creditOf(o, number).ID.Order]; c != nil {
+				if err := r.matchCredit(o, number, c); err != nil {
 					return err
 				}
 			}
 		}
 	}
-	for _, credit := range r.credits {
-		if _, isLeft := recent[credit.ID]; isLeft {
-			r.withdrawn = append(r.withdrawn, credit)
+	for _, c := range r.credits {
+		if !c.hasOrder && !c.isWithdrawn && r.isRecent(c) {
+			if err := r.withdraw(c, CreditWithdrawn, holdfast.OrderID{}); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// repeatRefund books a lost refund under its number, so that it finds its credit. It refunds the amount and no tickets, because the
-// credit does not say which they were.
-func (r *reconciliation) repeatRefund(o *refundedOrder, number uint16, credit *holdfast.Order) error {
-	var again command.Command
-	switch {
-	case int(number) == len(o.refunds)+1:
-		again = &command.Refund{Order: o.id, Reason: holdfast.RefundOrganizer, NoTickets: true, Amount: credit.Amount, AsCredit: true}
-	case int(number) <= len(o.refunds) && o.refunds[number-1].AmountMinor == credit.Amount.AmountMinor:
-		again = &command.MarkRefunded{Order: o.id, Refund: number, AsCredit: true}
-	default:
-		r.note(RefundMissing, credit.ID, o.id, credit.Amount)
+// matchCredit leaves credit standing only if the order has its refund. One that staff have repeated with the same amount counts.
+func (r *reconciliation) matchCredit(o *refundedOrder, number uint16, c *credit) error {
+	c.hasOrder = true
+	if c.isFor(o.refund(number)) {
 		return nil
 	}
-	if _, err := conn.Of(r.Client).Submit(r.ctx, o.event.EventRef, again); isRefusal(err) {
-		r.note(RefundMissing, credit.ID, o.id, credit.Amount)
+	if err := r.repeatRefund(o, number, c); err != nil {
+		return err
+	}
+	if !c.isFor(o.refund(number)) {
+		return r.withdraw(c, RefundMissing, o.id)
+	}
+	r.note(RefundRepeated, c.id.Order, o.id, c.amount)
+	return nil
+}
+
+// repeatRefund tries to book a lost refund under its number, so that it finds its credit. It refunds the amount and no tickets,
+// because the credit does not say which they were.
+func (r *reconciliation) repeatRefund(o *refundedOrder, number uint16, c *credit) error {
+	var again command.Command
+	switch {
+	case number == o.lastRefund()+1:
+		again = &command.Refund{Order: o.id, Reason: holdfast.RefundOrganizer, NoTickets: true, Amount: c.amount, AsCredit: true}
+	case o.refund(number).AmountMinor == c.amount.AmountMinor:
+		again = &command.MarkRefunded{Order: o.id, Refund: number, AsCredit: true}
+	default:
 		return nil
-	} else if err != nil {
+	}
+	if _, err := conn.Of(r.Client).Submit(r.ctx, o.event.EventRef, again); err != nil && !isRefusal(err) {
 		return err
 	}
 	now, err := r.Client.GetOrder(r.ctx, o.event.EventRef, o.id)
-	if err != nil {
+	o.refunds = now.Refunds
+	return err
+}
+
+// withdraw lets credit pay for itself, so what orders have spent of it shows as overdrawn.
+func (r *reconciliation) withdraw(c *credit, why Finding, refunded holdfast.OrderID) error {
+	if err := r.settle(c.id, voucher.Withdrawal(c.id), c.id.Order.Hold(), c.amount.AmountMinor); err != nil {
 		return err
 	}
-	o.refunds = now.Refunds
-	finding := RefundMissing
-	if int(number) <= len(o.refunds) && o.refunds[number-1].AmountMinor == credit.Amount.AmountMinor {
-		finding = RefundRepeated
-	}
-	r.note(finding, credit.ID, o.id, credit.Amount)
+	c.isWithdrawn = true
+	r.note(why, c.id.Order, refunded, c.amount)
 	return nil
 }
 
@@ -317,7 +386,7 @@ func (r *reconciliation) chargeForOrders() error {
 }
 
 // mayHaveLost reports whether the event of a hold was restored, and does not sell yet. Its shard has then taken the vouchers off
-// its unsold holds, or does so when it resumes.
+// its unsold holds.
 func (r *reconciliation) mayHaveLost(hold holdfast.HoldID) bool {
 	at := slices.IndexFunc(r.events, func(e view.Event) bool { return e.ID == hold.Order().Event() })
 	return at < 0 || r.events[at].Suspended && !r.events[at].Offloaded
@@ -336,8 +405,7 @@ func (r *reconciliation) releaseOtherCharges() error {
 		}
 		money := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: v.Currency} }
 		for _, c := range v.Charges {
-			isWithdrawal := c.Hold == id.Order.Hold()
-			if c.AmountMinor == 0 || isSpent[c.Use] || isWithdrawal || !r.mayHaveLost(c.Hold) {
+			if c.AmountMinor == 0 || isSpent[c.Use] || c.Use == voucher.Withdrawal(id) || !r.mayHaveLost(c.Hold) {
 				continue
 			}
 			if err := r.settle(id, c.Use, c.Hold, 0); err != nil {
@@ -346,17 +414,6 @@ func (r *reconciliation) releaseOtherCharges() error {
 			v.BalanceMinor += c.AmountMinor
 			if c.IsSettled {
 				r.note(AmountReturned, id.Order, c.Hold.Order(), money(c.AmountMinor))
-			}
-		}
-		if slices.ContainsFunc(r.withdrawn, func(credit holdfast.Order) bool { return credit.ID == id.Order }) {
-			// The credit pays for itself, so what orders have spent of it shows as overdrawn.
-			use := holdfast.VoucherUseID(id.Order)
-			if !slices.ContainsFunc(v.Charges, func(c holdfast.VoucherCharge) bool { return c.Use == use }) {
-				if err := r.settle(id, use, id.Order.Hold(), v.ValueMinor); err != nil {
-					return err
-				}
-				v.BalanceMinor -= v.ValueMinor
-				r.note(CreditWithdrawn, id.Order, holdfast.OrderID{}, money(v.ValueMinor))
 			}
 		}
 		if v.BalanceMinor < 0 {

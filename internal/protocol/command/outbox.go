@@ -134,6 +134,9 @@ type SetRestoreEpoch struct {
 	Header       `cbor:"-"`
 	RestoreEpoch holdfast.RestoreEpoch `cbor:"1,keyasint,omitzero"`
 	Reconciled   bool                  `cbor:"2,keyasint,omitzero"`
+	// EndVoucherPayments cancels the payments in progress that a voucher pays a part of, as Reconciled does, but sales stay
+	// suspended. No order can then spend of a voucher until they resume.
+	EndVoucherPayments bool `cbor:"3,keyasint,omitzero"`
 }
 
 var _ = declare[SetRestoreEpoch](77, "set_restore_epoch", role.Operator, audited)
