@@ -456,6 +456,7 @@ func (s *gateScene) ban(kind holdfast.TraitKind) {
 func (s *gateScene) useUpLimitOf(kind holdfast.TraitKind) {
 	var traits holdfast.Traits
 	traits[kind] = gateTraits[kind]
+	traits[holdfast.ConfirmedMailbox] = traits[holdfast.Mailbox] // an address that was only typed does not count against its owner
 	h := s.ok(&command.Hold{Header: command.Header{Event: gateOtherDate}, Buyer: buyerNo(2), Selections: seatsWanted(0, 1)})
 	equal(s, "the other checkout", s.sending(checkoutOf(gateOtherDate, h, buyerNo(2), traits)...)(), holdfast.OK)
 	s.edit(theEvent, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 3 })

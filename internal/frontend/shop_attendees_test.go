@@ -56,6 +56,9 @@ func TestPresaleForEarlierAttendees(t *testing.T) {
 	hold := func(address string) webtest.Response {
 		return s.Visitor(address).RequestHold(s.Frontend, map[string]any{"best": map[string]int{"count": 2}, "code": "x"})
 	}
+	visitor := webtest.NewBrowser(t)
+	visitor.Get(s.Frontend, "/e/evening/seats").WantRedirect("/find?organization=&to=%2Fe%2Fevening%2Fseats")
+	s.Page(s.Visitor("ann@example.org"), "/seats").WantText("Find best seats")
 	hold("eve@example.org").WantError(403, "code_invalid")
 	hold("ann@example.org").Want(201)
 }

@@ -25,6 +25,7 @@ func TestSiteWithoutPaymentsAndEmailErasesAbandonedCheckouts(t *testing.T) {
 			}})
 		c := cluster.Client()
 		f := &frontendFlags{masterKeys: person.RandomMasterKeys(), emailMode: "none"}
+		f.Name = "shop"
 		f.provider.Name = paymentsNone
 		f.Logger = slog.New(slog.DiscardHandler)
 		cmd := &cobra.Command{}

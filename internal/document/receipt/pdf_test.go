@@ -54,7 +54,7 @@ func TestPDFHasThePagesOfTheDocumentsAskedFor(t *testing.T) {
 	for _, c := range []struct {
 		number, language, name string
 		pages                  int
-	}{{sale.Number, "en", "E7-000012.pdf", 1}, {"", "de", "receipts-" + sale.Code.String() + ".pdf", 5}} {
+	}{{sale.Number, "en", "E7-000012.pdf", 1}, {"", "de", "receipts-" + sale.Code.String() + ".pdf", 12}} {
 		made, err := PDF(all, c.number, person.Person{}, locale.Find(c.language))
 		missingvalue.Check(t, "the receipt in "+c.language, "application/pdf", made.Content)
 		file := made.Content

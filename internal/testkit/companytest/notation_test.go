@@ -183,7 +183,7 @@ var (
 	// randomTexts each match a random value as their second group. Values are numbered within the first. Long values
 	// come first, because a part of them can look like a short one.
 	randomTexts = []*regexp.Regexp{
-		regexp.MustCompile(`(/[^\s?]*\?(?:t|v|m|token|confirm|cursor)=|&t=)([\w.%-]+)`),
+		regexp.MustCompile(`(/[^\s?]*\?(?:t|v|m|token|confirm|cursor)=|&t=|&also=)([\w.%-]+)`),
 		regexp.MustCompile(`()\b(MII[\w-]{100,}|HF[A-Z2-7]{100,})`),  // a token with a certificate, or a ticket's code
 		regexp.MustCompile(`^()([\w+/]{43}=|[\w-]{60,}\.[\w-]+)$`),   // a key, or a signed token
 		regexp.MustCompile(`()\b((?:[3-9A-Y]{4}-){3}[3-9A-Y]{4})\b`), // a voucher's code

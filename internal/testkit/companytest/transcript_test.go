@@ -461,6 +461,8 @@ func (t *transcript) atBank(ref string, act sandbox.Act, arguments sandbox.ActAr
 	t.must(err)
 }
 
+const inVoucherTests = "the company has its voucher shop only at the end; see checkout_voucher_test.go of frontend"
+
 // notInTranscript says why the transcript lacks something.
 var notInTranscript = map[string]string{
 	"request postAttendee":         "no event of the company emails attendees; TestTheBuyerCorrectsAnAttendeesAddressThatHasBounced has it",
@@ -473,6 +475,9 @@ var notInTranscript = map[string]string{
 	"email bank_transfer_reminder": inTransferTests,
 
 	"email voucher_expiring": "it comes after a year at the earliest; see voucher_shop_test.go of fsm",
+
+	"request getVouchers": inVoucherTests, "request postVoucher": inVoucherTests, "request deleteVoucher": inVoucherTests,
+	"request postCredit": inVoucherTests, "request deleteCredit": inVoucherTests,
 
 	"request openAPI":           "it is openapi.yaml",
 	"request stream":            "it never ends",

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // This file serves the pages on which buyers choose seats.
@@ -37,6 +39,9 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 	// Until the close, the map helps entrants to choose sections.
 	if ballot != nil && (ballot.Closed || !p.Event.Spec().HasSeats()) {
 		return p.Forward("/ballot")
+	}
+	if to := s.signInBeforeSeats(p); to != "" && ballot == nil {
+		return p.SeeOther(to)
 	}
 	if p.URL.Query().Has("section") && p.View.Event.Spec.Queue.Enabled {
 		// This is how the map is used without JavaScript. The page is shown even if the shard does not hear of it.
@@ -68,6 +73,21 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 		return p.Render(http.StatusOK, func(w io.Writer) error { return render(w, p.Frame) })
 	}
 	return p.RenderVariant(fmt.Sprint(v.ReadOnly), render)
+}
+
+// signInBeforeSeats returns where a visitor must sign in before they can hold seats, or "". A waiting room has its own form.
+func (s *Service) signInBeforeSeats(p *server.PageRequest) string {
+	spec := p.Event.Spec()
+	if spec.Queue.Enabled || p.View.Event.Sale != holdfast.SaleOpen || p.Visitor.Account.IsGoodFor(spec) {
+		return ""
+	}
+	switch spec.Queue.Identity {
+	case eventspec.ByLink:
+		return signin.CustomerSignInPath(spec.Organization, p.URL.RequestURI())
+	case eventspec.ByAccount:
+		return "/signin/oidc?to=" + url.QueryEscape(p.URL.RequestURI())
+	}
+	return ""
 }
 
 // completeSeatsView adds the frame, and what is the same for all visitors who have no hold.
