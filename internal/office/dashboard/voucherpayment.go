@@ -20,11 +20,11 @@ func (req *request) VoucherShop() (holdfast.EventID, error) {
 
 // CreditPath returns the page of the credit that a refund by voucher has become, or "".
 func (req *request) CreditPath(order holdfast.OrderID, refund uint16) (string, error) {
-	shop, err := req.VoucherShop()
-	if shop == 0 {
+	id, err := pagedata.Credit.Call(req.Context(), req.caller(), pagedata.CreditRequest{EventRef: req.eventRef(), Refunded: order, Number: refund})
+	if id == (holdfast.TicketID{}) {
 		return "", err
 	}
-	return req.VoucherPath(holdfast.TicketID{Order: holdfast.CreditOrderID(shop, order, refund)}), nil
+	return req.VoucherPath(id), err
 }
 
 // VoucherPath returns the page of a voucher's order.

@@ -18,6 +18,14 @@ func init() {
 	handle(pagedata.VoucherShop, func(c *Call, _ *organizer.EventRef) (holdfast.EventID, error) {
 		return c.creditShop(client.AllowStale())
 	})
+	handle(pagedata.Credit, func(c *Call, in *pagedata.CreditRequest) (holdfast.TicketID, error) {
+		shop, err := c.creditShop(client.AllowStale())
+		if shop == 0 {
+			return holdfast.TicketID{}, err
+		}
+		credit, err := voucher.CreditOf(c, c.DataClient, shop, in.Refunded, in.Number)
+		return credit.ID, err
+	})
 }
 
 // creditShop returns the shop that issues the credit of the call's event, and whose vouchers pay for it, or 0.

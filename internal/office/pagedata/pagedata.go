@@ -44,6 +44,8 @@ var (
 	Basket = define[BasketRequest, holdfast.Hold]("basket", organizer.SeatManagers)
 	// VoucherShop finds the shop whose vouchers pay for an event, and that issues its credit. It is 0 if there is none.
 	VoucherShop = define[organizer.EventRef, holdfast.EventID]("voucherShop", organizer.OrderReaders)
+	// Credit finds the voucher that a refund has become, or will become. It is zero if the event has no voucher shop.
+	Credit = define[CreditRequest, holdfast.TicketID]("credit", organizer.OrderReaders)
 	// File reads the file of an event, or of its show, as organizer.ExportEvent would write it.
 	File = define[organizer.EventRef, VersionedFile]("file", organizer.Owners)
 	// SavedPlan reads a seating plan of a saved venue. It takes no turn of the budget, so it can be called during one.
@@ -51,6 +53,13 @@ var (
 	// NameTaken reports whether a new event cannot have a name.
 	NameTaken = define[NameRequest, bool]("nameTaken", organizer.Owners)
 )
+
+// CreditRequest names a refund of one of an event's orders.
+type CreditRequest struct {
+	organizer.EventRef
+	Refunded holdfast.OrderID
+	Number   uint16
+}
 
 // Payer is the other party of a bank entry.
 type Payer struct {
