@@ -39,6 +39,9 @@ func Check(h *history.History) []Violation {
 	if h.Books != nil {
 		return Books(h)
 	}
+	if h.Vouchers != nil {
+		return Vouchers(h.Vouchers)
+	}
 	if len(h.Visits) > 0 {
 		_, violations := ordersAndOwners(h.Final)
 		return slices.Concat(violations, Money(h), QueueFairness(h))

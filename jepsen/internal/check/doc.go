@@ -25,6 +25,8 @@
 //     workload's own till and bank account; each purchase has paid what its buyer agreed to, the order fee at most once, and has the
 //     right number of valid tickets. The test of agreement (TestEverythingAgrees… in internal/frontend) compares the
 //     same reports after every step.
+//   - vouchers: each voucher is charged exactly what orders were paid with it, and no more than its value; nothing stays
+//     reserved; each refund by voucher has one credit of its amount, and each credit one refund.
 //   - responsive: while hostile clients attack the frontends, other visitors hold a seat within a second, or within
 //     twice the longest wait outside faults. Attacks shorter than that limit are not judged.
 //     TestHostileClientsDelayNobody always applies the limit of one second.

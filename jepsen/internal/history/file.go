@@ -30,6 +30,7 @@ import (
 //	{"staff": …}          a request with a user's token
 //	{"draw": …}           the public record of the draw
 //	{"books": …}          purchases, the till and the reports
+//	{"vouchers": …}       balances, and what orders have spent and refunded
 //	{"differs": …}        a difference that reconciliation found
 //	{"fault": …}          an injected fault
 //	{"final": …}          the final state without orders
@@ -59,6 +60,7 @@ type line struct {
 	Staff        *StaffRequest   `json:"staff,omitempty"`
 	Draw         *Draw           `json:"draw,omitempty"`
 	Books        *Books          `json:"books,omitempty"`
+	Vouchers     *Vouchers       `json:"vouchers,omitempty"`
 	Difference   *string         `json:"differs,omitempty"`
 	Fault        *Fault          `json:"fault,omitempty"`
 	Final        *finalLine      `json:"final,omitempty"`
@@ -229,6 +231,9 @@ func (h *History) Write(to io.Writer) error {
 	if h.Books != nil {
 		put(line{Books: h.Books})
 	}
+	if h.Vouchers != nil {
+		put(line{Vouchers: h.Vouchers})
+	}
 	if h.Draw != nil {
 		put(line{Draw: h.Draw})
 	}
@@ -393,6 +398,8 @@ func (h *History) addLine(n int, l *line) error {
 		h.PersonalData = append(h.PersonalData, *l.PersonalData)
 	case l.Books != nil:
 		h.Books = l.Books
+	case l.Vouchers != nil:
+		h.Vouchers = l.Vouchers
 	case l.Draw != nil:
 		h.Draw = l.Draw
 	case l.Difference != nil:

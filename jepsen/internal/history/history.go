@@ -174,8 +174,9 @@ type History struct {
 	PersonalData  []PersonalDataOp
 	Tickets       []TicketOp
 	StaffRequests []StaffRequest
-	Draw          *Draw  // nil if the waiting room had no draw
-	Books         *Books // only of the workload "exchanges"
+	Draw          *Draw     // nil if the waiting room had no draw
+	Books         *Books    // only of the workload "exchanges"
+	Vouchers      *Vouchers // only of the workload "vouchers"
 	Faults        []Fault
 	Final         Final
 	// Differences are the mismatches between the orders and the payment provider's records at the end of the run.

@@ -226,7 +226,7 @@ func (sim *simulation) finalState(view *fsm.StateView) (f history.Final) {
 // compareReplicas checks that all replicas have the same state hash at the same log index, and that their invariants
 // hold.
 func (sim *simulation) compareReplicas(r *Report) {
-	for shard := holdfast.Directory; shard <= Shard; shard++ {
+	for shard := holdfast.Directory; shard <= sim.plan.lastShard(); shard++ {
 		var sums [][32]byte
 		var at holdfast.LogPosition
 		var last error
@@ -329,18 +329,20 @@ func (sim *simulation) checkInvariants(r *Report, i int) error {
 	if err != nil {
 		return err
 	}
-	_, err = proc.Node.Read(ctx, Shard, true, func(m *fsm.Machine) {
-		for _, v := range m.Check() {
-			r.violation("invariants", "%s: %v", testcluster.Name(i), v)
-		}
-	})
+	for shard := Shard; shard <= sim.plan.lastShard() && err == nil; shard++ {
+		_, err = proc.Node.Read(ctx, shard, true, func(m *fsm.Machine) {
+			for _, v := range m.Check() {
+				r.violation("invariants", "%s: %v", testcluster.Name(i), v)
+			}
+		})
+	}
 	return err
 }
 
 // verifyArchives replays every node's archive, as holdfast archive verify does.
 func (sim *simulation) verifyArchives(r *Report) {
 	for i, disk := range sim.cluster.launcher.Disks {
-		for shard := holdfast.Directory; shard <= Shard; shard++ {
+		for shard := holdfast.Directory; shard <= sim.plan.lastShard(); shard++ {
 			v, err := archive.VerifyDisk(disk.Mount(), shard)
 			switch {
 			case err != nil:

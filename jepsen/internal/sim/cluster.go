@@ -76,7 +76,7 @@ func NewCluster(p Plan, sabotage Sabotage, logger *slog.Logger) *Cluster {
 		Members: Members,
 		Seed:    p.Seed,
 		Node: node.Config{
-			Shards:          int(Shard),
+			Shards:          int(p.lastShard()),
 			AutoReplace:     p.AutoReplace,
 			SnapshotEntries: p.Snapshot,
 			Version:         "sim",

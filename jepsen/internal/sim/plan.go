@@ -29,6 +29,11 @@ type Plan struct {
 	Workloads   []WorkloadPlan
 	FrontFaults []Fault // faults of frontends and the payment provider; ordered by At
 	Provider    ProviderPlan
+	// ExtraShards are added to Shard. Only a workload whose check needs no log positions may run then.
+	ExtraShards int
+	// RestoreTo has a moment for each shard, from Shard on. After the checks, a new cluster is restored from their states at those
+	// moments, and each workload.Restorable goes on there.
+	RestoreTo []time.Duration
 }
 
 // ProviderPlan sets how the payment provider behaves throughout a run.
@@ -136,6 +141,9 @@ func (p Plan) String() string {
 	}
 	if len(p.Workloads) > 0 {
 		fmt.Fprintf(&b, "provider %+v\n", p.Provider)
+	}
+	if len(p.RestoreTo) > 0 {
+		fmt.Fprintf(&b, "the shards are restored to %v\n", p.RestoreTo)
 	}
 	for _, f := range p.FrontFaults {
 		fmt.Fprintf(&b, "  %v\n", f)

@@ -116,12 +116,21 @@ func Run(p Plan, sabotage Sabotage, logger *slog.Logger) *Report {
 		return r
 	}
 	stop := sim.sampleInvariants(r)
+	awaitBackup := sim.startBackup()
 	sim.runLoad(r)
 	stop()
+	backup, backupErr := awaitBackup()
 	sim.check(r)
 	sim.closeWorkloads()
 	sim.cluster.Close()
 	sim.verifyArchives(r)
+	if backupErr != nil {
+		r.violation("liveness", "no backup can be made: %v", backupErr)
+	} else if len(p.RestoreTo) > 0 {
+		if err := sim.goOnAfterRestore(r, backup); err != nil {
+			r.violation("restore", "%v", err)
+		}
+	}
 	r.Triggered = sim.cluster.triggered
 	r.measureGaps()
 	r.Virtual = sim.now()

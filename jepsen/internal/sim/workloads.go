@@ -60,6 +60,7 @@ var workloadWeights = []struct {
 	{"ballot", 10, 0.03},
 	{"staff", 50, 0.2},
 	{"exchanges", 20, 0.6},
+	{"vouchers", 10, 0.5},
 }
 
 // Faults of frontends and of the payment provider. For these, Fault.Node is a host number on the simulated network.
@@ -121,6 +122,9 @@ func (p *Plan) runOnly(name string) {
 		if o.name == name {
 			p.Workloads = []WorkloadPlan{{Name: name, Intensity: o.intensity}}
 		}
+	}
+	if name == "vouchers" {
+		p.addShardsAndRestore()
 	}
 	p.drawFrontendFaults()
 }

@@ -94,6 +94,35 @@ func TestEveryKindOfChangeIsPlayed(t *testing.T) {
 	}
 }
 
+// The workload accepts any refusal, so only this test notices if vouchers pay for nothing. Without faults, each kind of step happens
+// dozens of times.
+func TestVouchersAreSpentBeforeAndAfterARestore(t *testing.T) {
+	p := onlyWorkload(t, "lan", "vouchers", 1, 16*time.Second)
+	p.Workloads[0].Intensity = 1
+	p.Faults = nil
+	p.FrontFaults = nil
+	p.Sluggish = [Members]bool{}
+	r := play(t, p)
+	if len(r.WorkloadHistories) != 2 {
+		t.Fatalf("there are %d histories", len(r.WorkloadHistories))
+	}
+	for _, h := range r.WorkloadHistories {
+		v := h.Vouchers
+		for what, happened := range map[string]bool{
+			"three shards":      v.Shards == 3,
+			"acknowledged sale": len(v.Acknowledged) > 0,
+			"whole payment":     slices.ContainsFunc(v.Spends, func(s history.VoucherSpend) bool { return !s.WithCard }),
+			"payment with card": slices.ContainsFunc(v.Spends, func(s history.VoucherSpend) bool { return s.WithCard }),
+			"spent credit":      slices.ContainsFunc(v.Vouchers, func(v history.Voucher) bool { return v.IsCredit && len(v.Charges) > 0 }),
+		} {
+			if !happened {
+				t.Errorf("%s has no %s", h.Workload, what)
+			}
+		}
+		t.Logf("%s: %d vouchers, %d spends, %d refunds, %d lost", h.Workload, len(v.Vouchers), len(v.Spends), len(v.Refunds), len(v.Lost))
+	}
+}
+
 // With immediate capture, a hold keeps its seats until its payment is cancelled. It must also end if the provider
 // answered with errors when the payment was to be created.
 func TestHoldsEndAfterProviderErrors(t *testing.T) {

@@ -42,6 +42,9 @@
 //     each ticket as a sequential object: it enters once, and has one valid code.
 //   - staff: users with tokens sell for cash, scan, refund and read from every node; some were added a moment ago, one
 //     was removed. Checked: staff: no valid request is refused for good, and a removed user gets nothing after 10 s.
+//   - vouchers: buyers of two shows race for a few vouchers, pay with them wholly or with a card, or leave; refunds return as
+//     credit, which is spent again. The plan "vouchers" of sim has three shards, and at its end restores each to another
+//     moment and goes on. Checked: vouchers.
 //   - pairs: four clients do two things to one ticket, for every ordered pair of twelve, such as a refund and a late
 //     offline scan. Checked: each pair gives what its table (docs/reference/pairs.md) says.
 //   - ballot: one client runs ballots for two dates: 12,000 entries, changes and withdrawals, a draw over several log

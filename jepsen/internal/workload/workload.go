@@ -40,10 +40,16 @@ type Job interface {
 	Finish(ctx context.Context) (*history.History, error)
 }
 
+// Restorable is a Job that can go on after its cluster was restored from a backup.
+type Restorable interface {
+	// Resume does what an operator must do before sales resume, resumes them, and starts new clients. Call Finish first.
+	Resume(ctx context.Context, e *Env) (Job, error)
+}
+
 func All() []Workload {
 	return []Workload{
 		seats, expiry, bestAvailable, generalAdmission, limits, swaps, organizer, watch, personalData, queueWorkload,
-		checkout, boxOffice, exchanges, directSale, door, eventLife, pairs, ballots, staff, wholeShards,
+		checkout, boxOffice, exchanges, directSale, door, eventLife, pairs, ballots, staff, vouchers, wholeShards,
 	}
 }
 
