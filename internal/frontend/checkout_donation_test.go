@@ -3,6 +3,7 @@ package frontend_test
 import (
 	"bytes"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -44,7 +45,10 @@ func TestADonationFromTheCheckoutToTheCancellation(t *testing.T) {
 	b.AwaitOrder(s.Frontend, order, "paid")
 	emails, _ := s.Settle()
 	webtest.WantEmail(t, emails, holdfast.NotificationPaid, "Donation", "€5.00", "€65.50")
-	s.Dashboard(order).WantText("Donation of €5.00", "Refund the donation")
+	page = s.Dashboard(order).WantText("Donation of €5.00", "Refund the donation")
+	for _, form := range regexp.MustCompile(`class="card action"[^>]* id="([^"]+)"`).FindAllSubmatch(page.Body, -1) {
+		page.WantText(`href="#` + string(form[1]) + `"`) // it is hidden until a link leads to it
+	}
 	receipt := webtest.StaffCall(s, organizer.GetReceipts, organizer.OrderRef{Event: "first", Order: order}).Receipts[0]
 	if receipt.DonationMinor != 500 || len(receipt.Taxes) != 1 || receipt.Taxes[0].GrossMinor != 6050 {
 		t.Errorf("the receipt: %+v", receipt)

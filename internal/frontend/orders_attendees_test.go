@@ -88,6 +88,12 @@ func TestEachAttendeeGetsOneEmailWithOnlyTheirTickets(t *testing.T) {
 		}
 	}
 
+	if text := emails["cy@example.org"].Text; !strings.Contains(text, "Ann has booked for you.") {
+		t.Errorf("the email does not name the buyer:\n%s", text)
+	}
+	buyer.Get(s.Frontend, s.Link(order)).WantText("Sent to", "bob@example.org", "cy@example.org")
+	webtest.NewBrowser(t).Get(s.Frontend, s.Link(order)).Want(200).WantNoText("bob@example.org", "cy@example.org")
+
 	buyer.Form(s.Frontend, s.Link(order), webtest.Below(s.Link(order), "/email"), nil).Want(303)
 	wantEmailsTo(s, "ann@example.org")
 	buyer.API(s.Frontend, "POST", "/api/v1/orders/"+order+"/tickets/1/attendee", orders.TransferRequest{Email: "eve@example.org"}).
@@ -102,7 +108,7 @@ func TestTheBuyerCorrectsAnAttendeesAddressThatHasBounced(t *testing.T) {
 	buyer.Get(s.Frontend, link).WantNoText("could not be delivered")
 	bounceEmail(s, emails["bob@exmaple.org"])
 	page := buyer.Get(s.Frontend, link).WantText("Our email to bob@exmaple.org could not be delivered")
-	page.WantNoText("cy@exmaple.org")
+	page.WantNoText("Our email to cy@exmaple.org")
 	action := page.Find(`action="([^"]*/attendee[^"]*)"`)
 
 	// The link alone may have been forwarded.

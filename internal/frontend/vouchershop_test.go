@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -170,7 +171,10 @@ func TestCreditIsEmailedLikeAVoucher(t *testing.T) {
 	page := webtest.NewBrowser(t).Get(s.Frontend, s.Link(order.String())).Want(200).WantText("Store credit", "€12.30")
 	page.WantNoText("Voucher for")
 	emails, _ := s.Settle()
-	webtest.WantEmail(t, emails, holdfast.NotificationPaid, "Guthaben", page.Find(voucherCodePattern))
+	sent := webtest.WantEmail(t, emails, holdfast.NotificationPaid, "Guthaben", page.Find(voucherCodePattern))
+	if strings.Contains(sent.Message.Text, "Gift vouchers") {
+		t.Errorf("the email is partly in English:\n%s", sent.Message.Text)
+	}
 
 	b := webtest.NewBrowser(t)
 	b.Form(s.Frontend, "/find", "/find", url.Values{"email": {"bob@example.org"}}).Want(200)
@@ -180,6 +184,33 @@ func TestCreditIsEmailedLikeAVoucher(t *testing.T) {
 	})
 	next := b.Form(s.Frontend, "/find", "/find", url.Values{"action": {"code"}, "code": {webtest.CodeIn(emails[0].Message.Text)}}).Want(303)
 	b.Get(s.Frontend, next.Header.Get("Location")).Want(200).WantText("Vouchers and credit", "€12.30", page.Find(voucherCodePattern))
+}
+
+func TestAVoucherShopSpeaksTheBuyersLanguageAndAsksForNoPromoCode(t *testing.T) {
+	t.Parallel()
+	s := newGiftShop(t)
+	b := webtest.NewBrowser(t)
+	b.Header.Set("Accept-Language", "de")
+	b.API(s.Frontend, "POST", "/api/v1/events/acme-vouchers/holds",
+		shop.CreateHoldRequest{General: &shop.GeneralRequest{Section: 1, Count: 1}}).Want(201)
+	for _, path := range []string{"/seats", "/checkout"} {
+		b.Get(s.Frontend, voucherShopPage+path).Want(200).WantText("Gutschein über 50,00").WantNoText("Gift vouchers", "Voucher for", `id="promo"`)
+	}
+}
+
+func TestAVoucherShopFindsItsSeller(t *testing.T) {
+	t.Parallel()
+	for seller, want := range map[string]string{"": "acme", "seller: {name: Acme Ltd, address: 1 High Street}\n": "Acme Ltd"} {
+		s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithFees+seller)
+		for range 2 { // a repeat changes nothing
+			webtest.StaffCall(s, organizer.SetUpVouchers, organizer.VoucherShopRequest{Currency: "eur", TimeZone: "UTC", Amounts: []string{"25"}})
+		}
+		e, err := s.Cluster.Client.Event(t.Context(), client.Named("acme-vouchers"))
+		must(t, err)
+		if e.Spec.Seller.Name != want {
+			t.Errorf("the seller is %+v, want %s", e.Spec.Seller, want)
+		}
+	}
 }
 
 func TestVoucherCodesCannotBeGuessedForLong(t *testing.T) {

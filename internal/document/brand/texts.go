@@ -94,7 +94,7 @@ func addAll[T any](all *[]Text, use string, list *[]T, text func(*T) *string) {
 // Event returns an event with its texts in a language, for display only. It is e itself if there are no translations. The
 // choices of questions stay as they are, because orders store them: pass them to Text.
 func (b *Brand) Event(l *locale.Locale, e *view.Event) *view.Event {
-	if !b.Translates(l) {
+	if !b.TranslatesEvent(l, &e.Spec) {
 		return e
 	}
 	translated := *e
@@ -105,14 +105,24 @@ func (b *Brand) Event(l *locale.Locale, e *view.Event) *view.Event {
 
 // Spec is like Event for a description.
 func (b *Brand) Spec(l *locale.Locale, s *eventspec.Spec) *eventspec.Spec {
-	if !b.Translates(l) {
+	if !b.TranslatesEvent(l, s) {
 		return s
 	}
 	translated := *s
+	amounts := voucherAmounts(s)
 	for _, text := range EventTexts(&translated) {
-		if text.Use != useAnswer {
-			*text.Value = b.Text(l, *text.Value)
+		switch own := b.Text(l, *text.Value); {
+		case text.Use == useAnswer:
+		case own == *text.Value && len(amounts) > 0:
+			*text.Value = TranslateVoucherText(l, own, amounts...)
+		default:
+			*text.Value = own
 		}
 	}
 	return &translated
+}
+
+// TranslatesEvent reports whether Spec may change any text of an event. A nil l is no language.
+func (b *Brand) TranslatesEvent(l *locale.Locale, s *eventspec.Spec) bool {
+	return l != nil && (s.Vouchers.Enabled || b.Translates(l))
 }

@@ -113,6 +113,12 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 			return !found || holder.EmailHash != transfer.EmailHash
 		})
 		r.addFriendsTickets(&v, data, tickets)
+		if transfer.IsAssigned && reason == holdfast.NotificationTicketReceived {
+			// The buyer's name is no reason to delay the ticket.
+			if buyer, _, _ := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, n.Event, n.Order.Hold()); buyer.Name != "" {
+				v.Paragraphs = append(v.Paragraphs, tr.Text("{name} has booked for you.", "name", buyer.Name))
+			}
+		}
 	}
 	if len(tickets) == 0 {
 		return message, false, nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"image/color"
 	"slices"
-	"strconv"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
@@ -143,11 +142,7 @@ func (s *sheet) draw() {
 	s.y += 4 * gap
 	s.header(l.Text("Item"))
 	for _, line := range r.Lines {
-		text := LineText(r.Kind, line, l)
-		if line.Count > 0 {
-			text = strconv.Itoa(line.Count) + " × " + text
-		}
-		s.amounts(plain, text, l.Percent(line.TaxBps), line.Taxed)
+		s.amounts(plain, itemText(r, line, l), l.Percent(line.TaxBps), line.Taxed)
 	}
 	s.amounts(bold, l.Text("Total"), "", taxes.Sum())
 	if len(taxes) > 1 {

@@ -5,10 +5,12 @@ package receipt
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
@@ -99,23 +101,49 @@ var reasons = map[holdfast.LedgerEntryKind]string{
 
 // methodText says how the money of a document has moved, or returns "". A receipt follows a correction of its payment.
 func methodText(r *holdfast.Receipt, l *locale.Locale) string {
+	if isIssueOfCredit(r) {
+		return l.Text("Refund as credit")
+	}
 	var texts []string
 	for _, share := range r.Shares {
 		tender := share.Tender
 		if r.Method != 0 && (tender == holdfast.TenderCash || tender == holdfast.TenderCard) {
 			tender = r.Method.Tender()
 		}
-		if text, ok := tenderTexts[tender]; ok {
+		if text, ok := tenderTexts[tender]; ok && !slices.Contains(texts, l.Text(text)) {
 			texts = append(texts, l.Text(text))
 		}
 	}
-	return strings.Join(slices.Compact(texts), ", ")
+	return strings.Join(texts, ", ")
+}
+
+// isIssueOfCredit reports whether a document is that of a refund as credit. The shard books it as a voucher that a voucher has paid.
+func isIssueOfCredit(r *holdfast.Receipt) bool {
+	return r.SaleKind == holdfast.SoldAsCredit && !r.IsCreditNote()
+}
+
+// itemText is LineText with the count, and with the names that holdfast has given to vouchers in the reader's language.
+func itemText(r *holdfast.Receipt, line holdfast.ReceiptLine, l *locale.Locale) string {
+	text := LineText(r.Kind, line, l)
+	switch {
+	case line.Count == 0:
+		return text
+	case r.SaleKind == holdfast.SoldAsCredit:
+		text = l.Text("Store credit")
+	case r.ForVouchers:
+		each := holdfast.Money{AmountMinor: max(line.GrossMinor, -line.GrossMinor) / int64(line.Count), Currency: r.Currency}
+		text = brand.TranslateVoucherText(l, text, each)
+	}
+	return strconv.Itoa(line.Count) + " × " + text
 }
 
 // paymentTexts returns the sentences that say how far the sale of a receipt is paid.
 func paymentTexts(r *holdfast.Receipt, isInvoice bool, l *locale.Locale) (sentences []string) {
 	money := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: r.Currency} }
 	add := func(text string) { sentences = append(sentences, text) }
+	if isIssueOfCredit(r) {
+		return []string{l.Text("Issued as credit for a refund: {amount}.", "amount", l.Money(money(r.Taxes().Sum().GrossMinor)))}
+	}
 	if r.CreditMinor > 0 {
 		add(l.Text("Credit for your exchanged tickets: {amount}.", "amount", l.Money(money(r.CreditMinor))))
 	}

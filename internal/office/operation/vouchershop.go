@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -35,6 +36,8 @@ const (
 	voucherAmountsMax = 10
 	// vouchersPerAmount is the quantity of each amount in a new shop. Organizers can raise it.
 	vouchersPerAmount = 5000
+	// sellerEventsMax is how many of the latest events are searched for a seller.
+	sellerEventsMax = 10
 )
 
 func (c *Call) voucherShop(name string, kind holdfast.VoucherKind, isPublished bool) organizer.VoucherShop {
@@ -66,6 +69,9 @@ func setUpVouchers(c *Call, in *organizer.VoucherShopRequest) (none organizer.Vo
 		return none, err
 	}
 	file.Spec.PaymentRules = rules
+	if file.Spec.Seller, err = c.sellerOfVoucherShop(&file, hasOpened); err != nil {
+		return none, err
+	}
 	p, err := c.planFile(file)
 	switch {
 	case err != nil:
@@ -100,7 +106,7 @@ func describeVoucherShop(in *organizer.VoucherShopRequest, l *locale.Locale) (ev
 	case in.ValidMonths != 0 && (in.ValidMonths < eventspec.VoucherMonthsMin || in.ValidMonths > eventspec.VoucherMonthsMax):
 		return event, apierror.Invalid("valid_months", "give %d to %d, or leave it out", eventspec.VoucherMonthsMin, eventspec.VoucherMonthsMax)
 	}
-	event = eventfile.Event{Title: l.Text("Gift vouchers"), Currency: in.Currency, Venue: eventfile.Venue{TimeZone: in.TimeZone},
+	event = eventfile.Event{Title: brand.VoucherShopTitle(l), Currency: in.Currency, Venue: eventfile.Venue{TimeZone: in.TimeZone},
 		Vouchers: &eventfile.Vouchers{Enabled: true, ValidMonths: uint8(in.ValidMonths)}}
 	var amounts []holdfast.Money
 	for _, text := range in.Amounts {
@@ -113,7 +119,7 @@ func describeVoucherShop(in *organizer.VoucherShopRequest, l *locale.Locale) (ev
 	slices.SortFunc(amounts, func(a, b holdfast.Money) int { return cmp.Compare(a.AmountMinor, b.AmountMinor) })
 	amounts = slices.Compact(amounts)
 	for _, amount := range amounts {
-		event.Tiers = append(event.Tiers, eventfile.Tier{Name: l.Text("Voucher for {amount}", "amount", l.Money(amount)),
+		event.Tiers = append(event.Tiers, eventfile.Tier{Name: brand.VoucherOf(l, amount),
 			Price: eventfile.Price(amount.Decimal()), Quantity: vouchersPerAmount})
 	}
 	if !in.AnyAmount {
@@ -123,9 +129,49 @@ func describeVoucherShop(in *organizer.VoucherShopRequest, l *locale.Locale) (ev
 		return event, apierror.Invalid("amounts", "any amount needs a lowest and a highest one")
 	}
 	lowest := event.Tiers[0].Price
-	event.Tiers = append(event.Tiers, eventfile.Tier{Name: l.Text("Voucher for an amount of your choice"), Price: lowest, MinPrice: lowest,
+	event.Tiers = append(event.Tiers, eventfile.Tier{Name: brand.VoucherOfAnyAmount(l), Price: lowest, MinPrice: lowest,
 		MaxPrice: event.Tiers[len(amounts)-1].Price, Quantity: vouchersPerAmount})
 	return event, nil
+}
+
+// sellerOfVoucherShop returns the seller for a shop's receipts. A shop that has opened, or has a seller with an address, keeps
+// its own. Any other gets that of the defaults, or else of the latest event, or else the organization's name.
+func (c *Call) sellerOfVoucherShop(shop *eventfile.File, hasOpened bool) (none eventspec.Seller, _ error) {
+	existing, err := c.describedBy(shop)
+	if err != nil {
+		return none, err
+	}
+	if existing != nil && (hasOpened || existing.Seller.Address != "") {
+		return existing.Seller, nil
+	}
+	owner := c.User.Organization
+	stored, err := conn.AskDirectory(c, c.Client, query.Profile, query.ProfileRequest{Organization: owner})
+	if err != nil {
+		return none, err
+	}
+	// planFile reports defaults that are invalid.
+	if defaults, err := specOfDefaults(&stored.Profile.Defaults); err == nil && defaults.Seller != none {
+		return defaults.Seller, nil
+	}
+	latest, err := c.Client.EventPage(c, holdfast.EventFilter{Organization: owner, NewestFirst: true, Limit: sellerEventsMax})
+	if err != nil {
+		return none, err
+	}
+	for _, listed := range latest.Events {
+		if listed.Organization != owner || listed.Name == shop.Spec.Name {
+			continue
+		}
+		e, err := c.Client.Event(c, listed.EventRef)
+		if err != nil {
+			return none, err
+		}
+		// The seller of a test may be made up.
+		isUsable := e.Spec.PaymentRules.Mode != holdfast.ModeTest || shop.Spec.PaymentRules.Mode == holdfast.ModeTest
+		if isUsable && e.Spec.Seller.Name != "" {
+			return e.Spec.Seller, nil
+		}
+	}
+	return eventspec.Seller{Name: cmp.Or(stored.Profile.Name, owner)}, nil
 }
 
 // firstPaymentAccount returns the rules of a checkout with the account that the organization's new events get.

@@ -27,11 +27,20 @@ func addPriceFields(p *server.PageRequest, v *page.CheckoutView, h holdfast.Hold
 			continue
 		}
 		r := spec.RangeOf(t.Tier, t.Type)
+		fullMinor := spec.FullPrice(t.Tier, r.MaxMinor)
+		noTaxOnTop := *spec
+		noTaxOnTop.PaymentRules.TaxIncluded = true
 		v.Hold.Seats[at].OwnPrice = &page.PriceField{Field: priceField(t.Seat),
 			Value: p.Locale.Amount(present.Money(p, t.Amounts.PriceMinor)), Min: present.Money(p, r.MinMinor),
-			Max: present.Money(p, r.MaxMinor), HasSurcharge: spec.FullPrice(t.Tier, r.MaxMinor) != r.MaxMinor}
+			Max: present.Money(p, r.MaxMinor), HasSurcharge: fullMinor != r.MaxMinor,
+			AddsTax: fullMinor != noTaxOnTop.FullPrice(t.Tier, r.MaxMinor)}
 		v.HasAmountFields = true
 	}
+}
+
+// hasTypedAmount reports whether the form has a price or a donation. Call it after dropUntouched.
+func hasTypedAmount(p *server.PageRequest, h holdfast.Hold) bool {
+	return p.PostForm.Has("donation") || slices.ContainsFunc(h.Seats, func(seat holdfast.SeatIndex) bool { return p.PostForm.Has(priceField(seat)) })
 }
 
 // typedPrice returns the price that the form has for a ticket, unless the ticket has that already.

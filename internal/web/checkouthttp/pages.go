@@ -282,6 +282,10 @@ func (s *Service) checkoutFormOf(p *server.PageRequest, h holdfast.Hold) error {
 		p.Frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: p.ErrorText(err)}
 	} else if action == "seats" {
 		return p.Redirect("/seats")
+	} else if changed && (action == "pay" || hasTypedAmount(p, h)) {
+		// A press of Pay leaves the field of an amount, and the script then sends the form as "prices".
+		p.Frame.Notice = &page.Notice{Kind: page.NoticeInfo,
+			Text: p.Locale.Text("We have updated your total. Nothing is paid yet: please check it, and then continue below.")}
 	}
 	// If the total may have changed or the hold cannot be paid, show the form again instead of starting the payment. Do
 	// so even if the buyer pressed Pay: without JavaScript, they have not seen the new total yet.

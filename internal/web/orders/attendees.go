@@ -33,6 +33,29 @@ func (s *Service) sendToAttendees(r *server.Request, link ticketLink) (isOutdate
 	return isOutdated
 }
 
+// addAttendees says to which address each ticket was sent, so that the buyer can spot a typo. The link may have been forwarded, so
+// only the buyer sees that.
+func (p *purchasePage) addAttendees(shown []page.Ticket, parts []purchasePart) {
+	addresses := map[holdfast.EmailHash]email.Address{}
+	for _, part := range parts {
+		for _, t := range part.order.Tickets {
+			transfer, _ := part.order.Transfer(t.Holder)
+			if !transfer.IsAssigned || !p.mayChange(p.request.Request, p.link) {
+				continue
+			}
+			address, isRead := addresses[transfer.EmailHash]
+			if !isRead {
+				address = p.personOf(part.request, t.Holder.Hold()).Email
+				addresses[transfer.EmailHash] = address
+			}
+			name := ordersummary.TicketName(part.order.Code, t.Number)
+			if at := slices.IndexFunc(shown, func(s page.Ticket) bool { return s.Name == name }); at >= 0 && !address.IsZero() {
+				shown[at].SentTo = address.Unicode()
+			}
+		}
+	}
+}
+
 // awaitsCorrection reports whether the email with a ticket has not reached its attendee.
 func awaitsCorrection(o *holdfast.Order, t holdfast.Ticket) bool {
 	transfer, _ := o.Transfer(t.Holder)

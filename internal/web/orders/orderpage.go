@@ -156,6 +156,7 @@ func (p *purchasePage) addDate(date ordersummary.Date) error {
 	}
 	shown := page.OrderDate{TicketList: list}
 	if !p.link.ofStaff {
+		p.addAttendees(shown.Tickets, parts)
 		shown.Changes = p.changeLinks(parts)
 		shown.Return = p.returnForm(date, parts)
 	}

@@ -253,6 +253,7 @@ type PriceField struct {
 	Field, Value string
 	Min, Max     holdfast.Money
 	HasSurcharge bool // fees or tax are added to it
+	AddsTax      bool // tax is among them
 }
 
 // RowNamesItself reports whether the row is shown without the word "row", as "Table 7" is.

@@ -125,8 +125,12 @@ type EventView struct {
 // From returns the lowest price at which a ticket is available, or the zero value if there is none.
 func (v EventView) From() (lowest holdfast.Money) {
 	for _, t := range v.Tiers {
-		if t.Available > 0 && (lowest.Currency == "" || t.Price.AmountMinor < lowest.AmountMinor) {
-			lowest = t.Price
+		price := t.Price
+		if t.Lowest.Currency != "" {
+			price = t.Lowest
+		}
+		if t.Available > 0 && (lowest.Currency == "" || price.AmountMinor < lowest.AmountMinor) {
+			lowest = price
 		}
 	}
 	return lowest
@@ -590,7 +594,8 @@ type Ticket struct {
 	QR []byte
 	// InvalidReason says why the ticket is not valid; empty means it is valid.
 	InvalidReason string
-	IsTransferred bool // someone else holds it
+	IsTransferred bool   // someone else holds it
+	SentTo        string // the address of its attendee; only the buyer sees it
 	// The links that add the ticket to a wallet; empty if that is not offered.
 	ApplePass, GooglePass string
 	Change                *Link    // to the page on which it is transferred or returned; may be nil

@@ -154,6 +154,17 @@ func PriceRange(e *view.Event, onSale holdfast.TierSet) (from, to holdfast.Money
 	return from, to
 }
 
+// LowestPrice is the first result of PriceRange, but with the minimum of each price that the buyer chooses.
+func LowestPrice(e *view.Event, onSale holdfast.TierSet) holdfast.Money {
+	lowest, _ := PriceRange(e, onSale)
+	for i := range holdfast.TierIndex(len(e.Spec.Tiers)) {
+		if chosen := e.Spec.RangeOf(i, 0); chosen.IsSet() && onSale.Has(i) {
+			lowest.AmountMinor = min(lowest.AmountMinor, e.Spec.FullPrice(i, chosen.MinMinor))
+		}
+	}
+	return lowest
+}
+
 // CurrentSale is SaleOf for the page's event.
 func CurrentSale(p *server.PageRequest) page.Sale { return SaleOf(&p.View, p.Now()) }
 

@@ -77,7 +77,7 @@ func Bill(p *server.PageRequest, b ordersummary.Bill) page.Bill {
 
 // ticketTexts maps the line items of tickets to the organizer's translation. It is nil if there is none.
 func ticketTexts(p *server.PageRequest) map[string]string {
-	if !p.Brand.Translates(p.Locale) {
+	if !p.Brand.TranslatesEvent(p.Locale, &p.View.Event.Spec) {
 		return nil
 	}
 	texts := map[string]string{}

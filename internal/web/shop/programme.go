@@ -203,7 +203,7 @@ func (s *Service) listedShow(p *server.PageRequest, dates []*holdfast.EventSumma
 		}
 		v := event.Summary(s.cfg.Now())
 		date := page.ListedEvent{EventHead: present.EventHeadOf(p, &v.Event.Spec), Sale: present.SaleOf(&v, s.cfg.Now())}
-		date.From, _ = present.PriceRange(v.Event, v.Geometry.OnSale)
+		date.From = present.LowestPrice(v.Event, v.Geometry.OnSale)
 		date.PresaleMs, date.OnSaleMs = present.ComingSales(v.Event, s.cfg.Now())
 		if starts := v.Event.Spec.Details.Starts; starts.IsSet() {
 			local := time.UnixMilli(starts.UnixMs).In(date.Zone)

@@ -104,7 +104,8 @@ func buying() []State {
 		checkout("details", func(*page.CheckoutView) {}),
 		checkout("chosen-price", func(v *page.CheckoutView) {
 			v.HasAmountFields = true
-			v.Hold.Seats[0].OwnPrice = &page.PriceField{Field: "price-1", Value: "89.00", Min: euros(500), Max: euros(20000), HasSurcharge: true}
+			v.Hold.Seats[0].OwnPrice = &page.PriceField{Field: "price-1", Value: "89.00", Min: euros(500), Max: euros(20000), HasSurcharge: true,
+				AddsTax: true}
 			v.Donation = &page.DonationField{Purpose: "For our youth theatre"}
 		}),
 		checkout("vouchers", func(v *page.CheckoutView) {
