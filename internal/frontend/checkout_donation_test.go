@@ -62,7 +62,11 @@ func TestADonationFromTheCheckoutToTheCancellation(t *testing.T) {
 
 	webtest.StaffCall(s, organizer.CancelEvent, organizer.Cancellation{EventAction: organizer.EventAction{Event: "first"}, Confirm: true})
 	emails, _ = s.Settle()
-	t.Log(webtest.WantEmail(t, emails, holdfast.NotificationEventCancelled, "€65.50").Message.Text)
+	// The provider gets the two refunds in turn. The email names them apart if it is written between the two.
+	text := webtest.WantEmail(t, emails, holdfast.NotificationEventCancelled).Message.Text
+	if isBetween := strings.Contains(text, "refunded €60.50") && strings.Contains(text, "refunding €5.00"); !isBetween && !strings.Contains(text, "€65.50") {
+		t.Errorf("the email does not name both refunds:\n%s", text)
+	}
 	if got := s.Order(order).Balance; got != (holdfast.Balance{PaidMinor: 6550, RefundedMinor: 6550}) || len(emails) != 1 {
 		t.Errorf("after the cancellation: %+v, and %d emails", got, len(emails))
 	}

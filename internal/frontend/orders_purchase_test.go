@@ -185,8 +185,8 @@ func TestTheEmailOfAnAddOnOpensNoOtherTicket(t *testing.T) {
 	wantLinks := func(want int) {
 		t.Helper()
 		emails, _ := s.Settle()
-		if text := emails[0].Message.Text; strings.Count(text, "/o/ord_") != want || !strings.Contains(text, parking) {
-			t.Errorf("the email should have %d links, with that of the add-on:\n%s", want, text)
+		if text := emails[0].Message.Text; strings.Count(text, "/o/ord_")+strings.Count(text, "&also=") != want || !strings.Contains(text, parking) {
+			t.Errorf("the email should open %d orders, with that of the add-on:\n%s", want, text)
 		}
 	}
 	wantLinks(1)

@@ -55,7 +55,7 @@ func TestTheEditorNumbersItsStepsAndFoldsWhatIsNotInUse(t *testing.T) {
 	p := b.get(prices)
 	p.matches(`data-step="(\d+)"`, "1 | 2 | 3 | 4 | 5 | 6 | 7 | 8")
 	p.matches(`(?s)^.*?<h2>([^<]+)`, "Price categories")
-	p.matches(closed, "Price types (concessions) | Early bird prices | Booking fees | Tax on fees and add-ons | Seller details")
+	p.matches(closed, "Price types (concessions) | Early bird prices | Booking fees | Tax on fees and add-ons | Seller details | Donations")
 
 	b.form(prices).send("add", "price_steps").matches(open, "Early bird prices")
 	b.form(prices).send("checkout.fees.per_seat", "much").matches(open, "Booking fees")

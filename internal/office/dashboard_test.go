@@ -87,6 +87,7 @@ var allowed = map[string]string{
 	"POST /orders":                         readOrders,
 	"GET /orders/{order}":                  readOrders,
 	"POST /orders/{order}/buyer":           "owner box-office support",
+	"POST /orders/{order}/voucher":         "owner box-office support",
 	"POST /orders/{order}/notes":           "owner box-office support",
 	"POST /orders/{order}/remove-note":     "owner box-office support",
 	"GET /orders/{order}/reseat":           "owner box-office support",

@@ -59,6 +59,7 @@ var searches = []string{"order", "order code", "buyer", "email", "payment"}
 // operation's name may precede. A field that only stores its text has none, because later trials would find that.
 var namingFields = map[string][]string{
 	"Event":                 {"event", "event id", "show"},
+	"First":                 {"event", "event id"},
 	"Date":                  {"event", "event id"},
 	"Show":                  {"show", "event"},
 	"Order":                 {"order", "order code"},

@@ -34,8 +34,8 @@ func editPhases(f *Form, file object) {
 		if audience != attendees {
 			delete(phase, "attended_before")
 		}
-		if (audience == invited || audience == attendees) && file.get("queue.identity") == nil {
-			file.set([]string{"queue", "identity"}, "link")
+		if audience == attendees {
+			askForAddresses(file)
 		}
 		if audience != invited {
 			continue
@@ -63,6 +63,14 @@ func editPhases(f *Form, file object) {
 			continue
 		}
 		phase["audience"] = slices.Sorted(maps.Keys(list))
+		askForAddresses(file)
+	}
+}
+
+// askForAddresses makes buyers confirm an email address, unless the event has another sign-in.
+func askForAddresses(file object) {
+	if file.get("queue.identity") == nil {
+		file.set([]string{"queue", "identity"}, "link")
 	}
 }
 

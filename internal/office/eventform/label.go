@@ -79,16 +79,18 @@ var settings = sync.OnceValue(func() map[string]field {
 
 // otherSettings are those that no form has, or that need other words outside of their form.
 var otherSettings = map[string]field{
-	"name":             {label: "URL slug"},
-	"organization":     {label: "Organization"},
-	"show":             {label: "Show"},
-	"description_file": {label: "Description"},
-	"image.sha256":     {label: "Image", summarized: true},
-	"image.width":      {label: "Image", summarized: true},
-	"image.height":     {label: "Image", summarized: true},
-	"dates":            {label: "Dates"},
-	"skip_defaults":    {label: "Defaults that do not apply"},
-	"notify":           {label: "Notifications", kind: tick},
+	"name":                  {label: "URL slug"},
+	"organization":          {label: "Organization"},
+	"show":                  {label: "Show"},
+	"vouchers.enabled":      {label: "Sells gift vouchers"},
+	"vouchers.valid_months": {label: "Months for which a voucher is valid"},
+	"description_file":      {label: "Description"},
+	"image.sha256":          {label: "Image", summarized: true},
+	"image.width":           {label: "Image", summarized: true},
+	"image.height":          {label: "Image", summarized: true},
+	"dates":                 {label: "Dates"},
+	"skip_defaults":         {label: "Defaults that do not apply"},
+	"notify":                {label: "Notifications", kind: tick},
 
 	"venue.plan":           {label: "Seating plan"},
 	"venue.saved":          {label: "Saved venue"},

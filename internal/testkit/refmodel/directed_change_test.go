@@ -360,6 +360,7 @@ func (s *changeScene) chargeBackAChain() {
 func (s *changeScene) upgradeWithUnbooked(ref string, minor int64) {
 	s.do(holdfast.OK, 1, &command.ReportRefunds{Payment: ref, Refunded: s.money(minor)})
 	s.model.olderVersion = 0
+	s.idle(s.t, 1) // the first entry of the new version counts the sums anew
 }
 
 func TestWhatIsUnbookedCountsOnce(t *testing.T) {

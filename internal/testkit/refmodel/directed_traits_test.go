@@ -294,7 +294,9 @@ func directedBallotWithTout(t *dice) {
 	d.expect(t, ok, 1, &command.PutEvent{Spec: spec})
 	e := d.events[0]
 	early := d.expect(t, ok, 1, &command.Hold{Buyer: people[0], Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}}})
-	d.expect(t, ok, 1, &command.BeginPayment{Buyer: people[0], Hold: early, Attempt: 1, Amount: e.money(2000), Traits: personWith(99, 0, 0)})
+	confirmed := personWith(99, 0, 0)
+	confirmed[holdfast.ConfirmedMailbox] = confirmed[holdfast.Mailbox]
+	d.expect(t, ok, 1, &command.BeginPayment{Buyer: people[0], Hold: early, Attempt: 1, Amount: e.money(2000), Traits: confirmed})
 	d.expect(t, ok, 1, &command.Sell{Hold: early, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: e.money(2000),
 		Payment: "pi_1", Mode: holdfast.ModeTest, Account: "north"})
 	t.wallMs = in(1500).UnixMs

@@ -55,7 +55,8 @@ type VoucherChange struct {
 
 // ErrVoucherUnusable is the one answer for every code that cannot pay, so that a guess reveals nothing.
 var ErrVoucherUnusable = apierror.New(http.StatusConflict, "voucher_unusable",
-	"this code cannot be used: it is mistyped, used up, expired, for other events, or in another checkout; nothing was charged")
+	"this code cannot be used: it is mistyped, used up, expired, for other events, or in another checkout; nothing was charged").
+	WithSubcode("voucher_code")
 
 // IsVoucherUnusable reports whether err is ErrVoucherUnusable, also as a payment frontend has answered it.
 func IsVoucherUnusable(err error) bool {

@@ -104,7 +104,7 @@ var staffOutcomes = []holdfast.Outcome{
 	holdfast.UpgradePending, holdfast.EventMigrated, holdfast.EventNotMigratable, holdfast.EventOffloaded,
 	holdfast.EventNotFinished, holdfast.EventConflict, holdfast.EventsFull, holdfast.ImagesFull, holdfast.UsersFull,
 	holdfast.NotAnOwner, holdfast.ProfileChanged, holdfast.InvitationUnknown, holdfast.WebhookUnknown,
-	holdfast.VenueUnknown, holdfast.BankRecordChanged, holdfast.CustomerChanged, holdfast.CustomersFull,
+	holdfast.VenueUnknown, holdfast.BankRecordChanged, holdfast.NoDonationToRefund, holdfast.CustomerChanged, holdfast.CustomersFull,
 	holdfast.NameTaken, holdfast.OrganizationFull, holdfast.KeysFull, holdfast.CodesFull, holdfast.AmountMismatch,
 	holdfast.PaymentReused, holdfast.QueueConflict, holdfast.BeaconPending, holdfast.BeaconInvalid,
 	holdfast.PaymentAccountMismatch, holdfast.PaymentUnknown, holdfast.PaymentInUse, holdfast.InvoiceRefused,

@@ -19,7 +19,7 @@ func (s *Service) offersCredit(r *server.Request, o *holdfast.Order) bool {
 }
 
 var errNoCredit = apierror.New(http.StatusConflict, "credit_unavailable",
-	"the organizer has no voucher shop, or the order has no email address; nothing was changed")
+	"the organizer has no voucher shop, or the order has no email address; nothing was changed").WithSubcode("credit_not_offered")
 
 // asksForCredit reports whether the query or the form of a return asks for credit. Its error says that there is none.
 func (s *Service) asksForCredit(r *server.Request, o *holdfast.Order) (bool, error) {
