@@ -32,7 +32,7 @@ func keyed(
 func heldBy(event holdfast.EventRef, buyer holdfast.BuyerID, state holdfast.HoldState, d decided) holdfast.Hold {
 	r := d.Result
 	return holdfast.Hold{ID: r.Hold, Event: event, Buyer: buyer, State: state, Seats: r.Seats, Amount: r.Amount,
-		Tickets: r.Tickets, OrderFee: r.OrderFee, TypePrices: r.TypePrices,
+		Tickets: r.Tickets, OrderFee: r.OrderFee, TypePrices: r.TypePrices, DonationMinor: r.DonationMinor,
 		Deadline: r.Deadline, Remaining: d.LogPosition.Clock.Until(r.Deadline), Attempt: r.Attempt,
 		RemainingLimit: int(r.RemainingLimit), Repeated: r.Repeated, LogPosition: d.LogPosition}
 }

@@ -46,11 +46,16 @@ func testReads(t *testing.T, w *wire) {
 				q.Ticket = holdfast.UnitsPerHoldMax
 			}
 			if q, ok := request.Interface().(*command.Refund); ok {
-				if q.OnlyFees { // it excludes tickets and an amount
+				if q.AsCredit { // staff pay nothing out
+					q.Method = 0
+					q.ManualReference = ""
+				}
+				q.OnlyDonation = q.OnlyDonation && !q.OnlyFees
+				if q.OnlyFees || q.OnlyDonation { // each excludes tickets and an amount
 					q.Amount = holdfast.Money{}
 					q.NoTickets = false
 				}
-				if q.NoTickets || q.OnlyFees { // each excludes these
+				if q.NoTickets || q.OnlyFees || q.OnlyDonation { // each excludes these
 					q.Seats = nil
 					q.LinkedTickets = nil
 					q.ReturnSeats = false

@@ -225,6 +225,7 @@ func possible(r *command.Result) {
 		b.DaysEntered = 0
 		b.Import = holdfast.Import{}
 		b.ExternalCode = ""
+		b.Voucher = nil
 	}
 	if r.Scan != nil {
 		r.Scan.At = r.Scan.At.UTC()

@@ -40,9 +40,15 @@ func newWatchedShop(t *testing.T) *watchedShop {
 	return s
 }
 
+type callKey struct{}
+
+// Context marks the test's own calls.
+func (s *shop) Context() context.Context { return context.WithValue(s.T.Context(), callKey{}, true) }
+
 func (s *watchedShop) note(ctx context.Context, method string, request, reply any, cc *grpc.ClientConn,
 	invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-	if r, ok := request.(*api.ReadRequest); ok && (r.GetEvent() != 0 || r.GetRead() == query.Events.Row.Name) {
+	isOfCall := ctx.Value(callKey{}) != nil // the search index also reads in the background
+	if r, ok := request.(*api.ReadRequest); ok && isOfCall && (r.GetEvent() != 0 || r.GetRead() == query.Events.Row.Name) {
 		s.mu.Lock()
 		s.read[r.GetEvent()] = true
 		s.mu.Unlock()
