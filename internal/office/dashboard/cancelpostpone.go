@@ -11,12 +11,14 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
 // datePage shows the forms for postponing, relocating or cancelling an event, and the progress of the resulting emails and
 // refunds.
 func (d *Dashboard) datePage(req *request) error {
+	readAhead(req, pagedata.VoucherShop, req.eventRef())
 	p, err := organizer.GetProgress.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err

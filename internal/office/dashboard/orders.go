@@ -92,6 +92,7 @@ func (d *Dashboard) orderPage(req *request) error {
 		Payers                    []pagedata.Payer
 	}{CanEdit: req.hasRole(orderEditors), CanResolveRefund: req.hasRole(refundManagers)}
 	var history organizer.History
+	readAhead(req, pagedata.VoucherShop, req.eventRef())
 	err = parallel.Do(
 		func() (err error) {
 			if page.purchaseView, err = req.purchase(); err == nil {

@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
-	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
 // This file has the page of an organization's gift vouchers: setting them up, looking one up, and what is owed on them.
@@ -80,7 +79,7 @@ func (d *Dashboard) vouchersPage(req *request) error {
 		page.SetupError = req.refusal(err).Text
 	default:
 		found, err := organizer.FindVoucher.Call(req.Context(), caller, organizer.VoucherSearch{Voucher: req.PostFormValue("voucher")})
-		page.NotFound = isNotFound(err)
+		page.NotFound = errors.Is(err, holdfast.NotFound)
 		if err == nil {
 			page.Found = &found
 		} else if !page.NotFound {
@@ -91,11 +90,6 @@ func (d *Dashboard) vouchersPage(req *request) error {
 		return err
 	}
 	return req.renderForm("vouchers", page, page.SetupError != "" || page.NotFound)
-}
-
-func isNotFound(err error) bool {
-	e, ok := errors.AsType[*apierror.Error](err)
-	return ok && e.Status == http.StatusNotFound
 }
 
 func voucherShopForm(req *request) organizer.VoucherShopRequest {

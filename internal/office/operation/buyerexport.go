@@ -9,6 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
+	"github.com/holdfast-db/holdfast/internal/process/readscope"
 	"github.com/holdfast-db/holdfast/internal/protocol/organization"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/customer"
@@ -37,36 +39,50 @@ type openedRecord struct {
 	purchase holdfast.Purchase // only for kindPurchase
 }
 
-// openRecords reads all records of the person whom a request names.
-func (c *Call) openRecords(name string) (p namedPerson, opened []openedRecord, err error) {
+// openRecords reads all records of the person whom a request names, and the customer record of their address.
+func (c *Call) openRecords(name string) (p namedPerson, opened []openedRecord, address customer.Record, err error) {
 	if p, err = c.personNamed(name); err != nil {
-		return p, nil, err
+		return p, nil, address, err
 	}
-	records, err := c.recordsOf(&p)
+	var records person.Records
+	err = parallel.Do(
+		func() (err error) {
+			records, err = c.recordsOf(&p)
+			return err
+		},
+		func() (err error) {
+			address, err = c.customerRecord(&p)
+			return err
+		})
 	if err != nil {
-		return p, nil, err
+		return p, nil, address, err
 	}
-	events := map[holdfast.EventID]*view.Event{c.Event.ID: c.Event}
-	for _, r := range records {
-		if events[r.Event] == nil {
-			e, err := c.DataClient.Event(c, holdfast.EventRef{ID: r.Event})
-			if err != nil {
-				return p, nil, err
-			}
-			events[r.Event] = &e
+	ids := records.Events()
+	events := make([]*view.Event, len(ids))
+	err = parallel.Each(len(ids), func(i int) error {
+		if ids[i] == c.Event.ID {
+			events[i] = c.Event
+			return nil
 		}
-		record, err := c.openRecord(events[r.Event], r, p.Email)
-		if err != nil {
-			return p, nil, err
-		}
-		opened = append(opened, record)
+		e, err := c.DataClient.Event(c, holdfast.EventRef{ID: ids[i]})
+		events[i] = &e
+		return err
+	})
+	if err != nil {
+		return p, nil, address, err
 	}
-	return p, opened, nil
+	opened = make([]openedRecord, len(records))
+	err = parallel.Each(len(records), func(i int) (err error) {
+		opened[i], err = c.openRecord(events[slices.Index(ids, records[i].Event)], records[i], p.Email)
+		return err
+	})
+	return p, opened, address, err
 }
 
 // openRecord takes the person's address, if known, because the hold of a payment link can also have another person's data.
 func (c *Call) openRecord(e *view.Event, r person.Record, address email.Address) (out openedRecord, err error) {
 	out = openedRecord{Record: r, event: e}
+	readscope.Ahead(c, func() { _, _ = c.DataClient.GetPurchase(c, e.EventRef, r.Hold.Order()) })
 	store := person.StoreOf(c.DataClient)
 	if out.person, _, err = c.Vault.Lookup(c, store, e.EventRef, r.Hold); err != nil {
 		return out, err
@@ -99,11 +115,7 @@ func (c *Call) openRecord(e *view.Event, r person.Record, address email.Address)
 }
 
 func exportBuyer(c *Call, in *organizer.OrderRef) (out organizer.PersonalData, _ error) {
-	p, records, err := c.openRecords(in.Order)
-	if err != nil {
-		return out, err
-	}
-	record, err := c.customerRecord(&p)
+	_, records, record, err := c.openRecords(in.Order)
 	if err != nil {
 		return out, err
 	}

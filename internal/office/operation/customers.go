@@ -38,10 +38,13 @@ func getCustomer(c *Call, in *organizer.OrderRef) (out organizer.Customer, _ err
 		}
 		return out, nil
 	}
-	if err := c.addRecordTo(&out, named.Person); err != nil {
-		return out, err
-	}
-	events, err := c.Vault.EventsOf(c, c.DataClient, named.Email, query.EventsRequest{Organization: c.Event.Spec.Organization})
+	var events []query.EventWithOrders
+	err = parallel.Do(
+		func() error { return c.addRecordTo(&out, named.Person) },
+		func() (err error) {
+			events, err = c.Vault.EventsOf(c, c.DataClient, named.Email, query.EventsRequest{Organization: c.Event.Spec.Organization})
+			return err
+		})
 	if err != nil {
 		return out, err
 	}

@@ -72,18 +72,25 @@ type purchaseProblems struct {
 	now    time.Time
 }
 
-func (p *purchaseProblems) read(c *Call, purchase *ordersummary.Purchase) error {
+func (p *purchaseProblems) read(c *Call, purchase *holdfast.Purchase) error {
 	name := c.Event.Spec.Organization
 	p.now = c.now()
 	return parallel.Do(
 		func() (err error) {
-			p.buyer, err = c.customers().Read(c, name, purchase.Summaries[0].EmailHash)
+			p.buyer, err = c.customers().Read(c, name, purchase.Orders[0].EmailHash)
 			return err
 		},
 		func() (err error) {
 			p.listed, err = conn.AskDirectory(c, c.Client, query.EmailProblems, query.EmailProblemsRequest{Organization: name})
 			return err
 		})
+}
+
+// readProblemsAhead makes the reads of purchaseProblems without waiting for the purchase's people: see readscope.Ahead.
+func (c *Call) readProblemsAhead(id holdfast.OrderID) {
+	if purchase, err := c.finder().Client.GetPurchase(c, c.Event.EventRef, id); err == nil {
+		_ = new(purchaseProblems).read(c, &purchase)
+	}
 }
 
 // hadComplained reports whether the buyer had reported spam by some time.

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/person"
@@ -21,38 +22,36 @@ import (
 func init() { handle(organizer.PreviewErasure, previewErasure) }
 
 func previewErasure(c *Call, in *organizer.OrderRef) (out organizer.ErasurePreview, _ error) {
-	p, records, err := c.openRecords(in.Order)
-	if err != nil {
-		return out, err
-	}
-	record, err := c.customerRecord(&p)
+	p, records, record, err := c.openRecords(in.Order)
 	if err != nil {
 		return out, err
 	}
 	out = organizer.ErasurePreview{Name: cmp.Or(p.Name, p.Billing.Name), Email: p.Email.String(), Subscribed: record.IsSubscribed()}
-	for i := range records {
-		r := &records[i]
-		item := organizer.AffectedRecord{Kind: r.kind, Event: r.event.Name, Title: eventinfo.Title(&r.event.Spec),
-			Date: eventinfo.WhenAndWhere(&r.event.Spec, locale.English), Name: cmp.Or(r.person.Name, r.person.Billing.Name)}
-		switch r.kind {
-		case kindPurchase:
-			err = c.previewPurchase(r, &item)
-		case kindTransfer:
-			err = c.previewTransfer(r, &item)
-		case kindHold:
-			err = c.previewHold(r, &item)
-		case kindWaitlistEntry:
-			item.Effects = []string{"They leave the waitlist, and lose any offer."}
-		case kindBallotEntry:
-			item.Effects = []string{"Their entry in the ballot is withdrawn, and they lose any offer."}
-		}
-		if err != nil {
-			return out, err
-		}
-		item.Effects = append(effectsOf(&item), item.Effects...)
-		out.Records = append(out.Records, item)
+	out.Records = make([]organizer.AffectedRecord, len(records))
+	err = parallel.Each(len(records), func(i int) (err error) {
+		out.Records[i], err = c.previewRecord(&records[i])
+		return err
+	})
+	return out, err
+}
+
+func (c *Call) previewRecord(r *openedRecord) (item organizer.AffectedRecord, err error) {
+	item = organizer.AffectedRecord{Kind: r.kind, Event: r.event.Name, Title: eventinfo.Title(&r.event.Spec),
+		Date: eventinfo.WhenAndWhere(&r.event.Spec, locale.English), Name: cmp.Or(r.person.Name, r.person.Billing.Name)}
+	switch r.kind {
+	case kindPurchase:
+		err = c.previewPurchase(r, &item)
+	case kindTransfer:
+		err = c.previewTransfer(r, &item)
+	case kindHold:
+		err = c.previewHold(r, &item)
+	case kindWaitlistEntry:
+		item.Effects = []string{"They leave the waitlist, and lose any offer."}
+	case kindBallotEntry:
+		item.Effects = []string{"Their entry in the ballot is withdrawn, and they lose any offer."}
 	}
-	return out, nil
+	item.Effects = append(effectsOf(&item), item.Effects...)
+	return item, err
 }
 
 func (c *Call) previewPurchase(r *openedRecord, item *organizer.AffectedRecord) error {

@@ -82,6 +82,7 @@ func withEachBanLiftedOnce(all []purchaseEntry) (kept []purchaseEntry) {
 func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, err error) {
 	if id, err := holdfast.ParseOrderID(in.Order); err == nil {
 		readscope.Ahead(c, func() { _, _ = c.historyOf(c.Event.EventRef, id) })
+		readscope.Ahead(c, func() { c.readProblemsAhead(id) })
 	}
 	p, err := c.openPurchase(c.finder(), in.Order)
 	if err != nil {
@@ -90,7 +91,7 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 	var problems purchaseProblems
 	var entries []purchaseEntry
 	err = parallel.Do(
-		func() error { return problems.read(c, &p.Purchase) },
+		func() error { return problems.read(c, &p.Purchase.Purchase) },
 		func() (err error) {
 			entries, err = c.purchaseHistory(&p.Purchase)
 			return err

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -123,12 +124,17 @@ func (v *Vault) FindEverywhere(ctx context.Context, c *client.Client, mail email
 	if err != nil {
 		return nil, err
 	}
-	for _, event := range events {
-		records, err := v.FindByEmail(ctx, c, event, mail)
+	const eventsAtOnce = 16
+	for some := range slices.Chunk(events, eventsAtOnce) {
+		byEvent := make([]Records, len(some))
+		err := parallel.Each(len(some), func(i int) (err error) {
+			byEvent[i], err = v.FindByEmail(ctx, c, some[i], mail)
+			return err
+		})
 		if err != nil {
 			return nil, err
 		}
-		found.Include(records...)
+		found.Include(slices.Concat(byEvent...)...)
 	}
 	return found, nil
 }

@@ -37,6 +37,7 @@ func TestEveryRoleCallsEveryOperation(t *testing.T) {
 		events = append(events, s.Finished, s.Tonight)
 	}
 	c := &caller{T: t, Frontend: site, keys: map[holdfast.UserRole]*organizer.Client{}, calls: map[holdfast.UserRole]int{}}
+	c.voucher = site.sellVoucher()
 
 	rows := organizer.All()
 	slices.SortStableFunc(rows, func(a, b *organizer.Row) int { return cmp.Compare(harm(a), harm(b)) })
@@ -90,6 +91,8 @@ type caller struct {
 	keys  map[holdfast.UserRole]*organizer.Client
 	calls map[holdfast.UserRole]int
 	made  int // requests so far
+
+	voucher organizer.Voucher
 
 	rival      *organizer.Client // an owner of another organization
 	rivalCalls int
@@ -232,8 +235,11 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 		"postponeEvent.confirm": true, "changeVenue.confirm": true,
 		"cancelEvent.confirm": true, "emailHolders.confirm": true, "repeatDate.weeks": 1,
 		"venue": "studio", "plan": "Seated", "time_zone": "UTC", "saveSeatingPlan.type": "csv",
-		"saveSeatingPlan.data": []byte("section,row,seat\nStalls,A,1\n"),
-		"copyShow.starts":      []string{"2041-05-02 19:30"},
+		"saveSeatingPlan.data":   []byte("section,row,seat\nStalls,A,1\n"),
+		"copyShow.starts":        []string{"2041-05-02 19:30"},
+		"setUpVouchers.currency": "chf", "setUpVouchers.amounts": []string{"25"}, "findVoucher.voucher": c.voucher.Name,
+		"changeVoucher.event": c.voucher.Event, "changeVoucher.order": c.voucher.Order, "changeVoucher.number": "1",
+		"changeVoucher.replace_code": true,
 	}
 	if row == organizer.GetReport.Row && key == c.keys[holdfast.RoleViewer] {
 		samples["report"] = "sales" // each report is for some roles

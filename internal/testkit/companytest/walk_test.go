@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend"
@@ -34,14 +35,21 @@ func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 	edge := site.Edge()
 	withoutEmail := s.Serve(func(cfg *frontend.Config) { cfg.Email = nil })
 	seedBank(t.Context(), site.APIKey(company.Theatre, "bank", holdfast.RoleOwner), s.Everything.Order(company.Cash).ID, 0)
+	voucher := site.sellVoucher()
 
 	var walkers []*walker
 	for i, f := range []*Frontend{withoutEmail, edge, site} {
 		w := newWalker(t, f, "a visitor"+[]string{" without email", " at an edge", ""}[i])
 		w.thorough = f == site
-		w.start("/", "/find")
+		w.start("/", "/find", "/e/"+voucher.Event)
 		w.start(w.expand("GET /e/{event}", func(e *company.Event) bool { return e != s.Draft })...)
 		w.start(w.orderLinks()...)
+		walkers = append(walkers, w)
+	}
+	var customerPages []string
+	for _, fate := range []company.Fate{company.Paid, company.RefundFailed} { // a failed refund can become credit
+		w := newWalker(t, site, fmt.Sprintf("a customer (%s)", fate))
+		customerPages = append(customerPages, w.signInAsBuyer(s.Everything.Order(fate)))
 		walkers = append(walkers, w)
 	}
 	// The owner comes last, because the buttons that only owners have take the most away.
@@ -50,7 +58,11 @@ func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 		w.role = role
 		w.thorough = role == holdfast.RoleOwner
 		w.signIn()
-		w.start(dashboard.Path + "/")
+		// Staff try each of the shop's routes once. That must not be from a draft's preview, whose links do not work yet.
+		w.start("/e/"+s.Everything.Name, dashboard.Path+"/")
+		if role == holdfast.RoleSupport {
+			w.start(customerPages...)
+		}
 		w.start(w.expand("GET "+dashboard.Path+"/events/{event}/reports", w.ofTheatre)...)
 		walkers = append(walkers, w)
 	}
@@ -62,6 +74,9 @@ func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 	for _, f := range []*Frontend{site, edge} {
 		buyWithPromoCode(t, f, site.URL)
 	}
+	owner := walkers[len(walkers)-1]
+	owner.rest()
+	owner.press(owner.fillIn(dashboard.Path+"/vouchers", "voucher", voucher.Name))
 	for _, w := range walkers {
 		w.pressButtons()
 		t.Logf("%s: %d requests", w.name, w.requests)
@@ -141,6 +156,41 @@ func (w *walker) signIn() {
 	w.signedInAt = w.requests
 }
 
+// signInAsBuyer signs in to My tickets as the buyer of an order of Everything, and joins the mailing list. It returns the
+// buyer's page in the dashboard.
+func (w *walker) signInAsBuyer(o *company.Order) string {
+	s := w.site
+	myTickets := "/find?organization=" + company.Theatre
+	w.take(w.fillIn(myTickets, "email", o.Buyer.Email.String()))
+	emailed := signInLink.FindString(s.Mailbox.Messages()[0].Text)
+	w.browser = webtest.NewClient(w.T, w.Transport) // on another device, the link asks first
+	w.take(step{action: w.link(emailed)})
+	w.take(w.fillIn(emailed, "t", strings.TrimPrefix(emailed, "/find/link?t=")))
+	join := w.fillIn(myTickets, "organization", company.Theatre)
+	join.fields.Set("marketing", "yes")
+	w.take(join)
+
+	order, err := s.Operator.GetOrder(w.Context(), s.Everything.EventRef, o.ID)
+	s.must(err)
+	w.start(s.Secrets.OrderPath(s.Everything.ID, o.ID, order.TicketVersion))
+	// The link of a newsletter is for another address, so that staff still find this consent.
+	other, err := email.Parse("reader@example.org")
+	s.must(err)
+	w.start(myTickets, s.Secrets.LeaveListPath(company.Theatre, s.Vault.EmailHash(company.Theatre, other)))
+	return dashboard.Path + "/events/" + s.Everything.Name + "/orders/" + o.ID.String() + "/customer"
+}
+
+// fillIn opens a page, and returns the first button that posts a field, with a value in that field.
+func (w *walker) fillIn(path, field, value string) step {
+	p := w.send(new(w.link(path)))
+	at := slices.IndexFunc(p.actions, func(a action) bool { return a.method == http.MethodPost && a.fields.Has(field) })
+	if at < 0 {
+		w.Fatalf("%s: %s has no form with the field %s: %.300s", w.name, p.url.Path, field, p.text)
+	}
+	p.actions[at].fields.Set(field, value)
+	return step{p.actions[at], p.url}
+}
+
 func (w *walker) ofTheatre(e *company.Event) bool { return e.Organization.Name == company.Theatre }
 
 func (w *walker) link(path string) action {
@@ -187,6 +237,8 @@ func sampleOrders(s *Site, e *company.Event) (orders []*company.Order) {
 var (
 	wildcard = regexp.MustCompile(`\{[^}]*\}`)
 	digits   = regexp.MustCompile(`\d+`)
+	// signInLink matches the path of the emailed link to My tickets.
+	signInLink = regexp.MustCompile(`/find/link\S+`)
 	// ending matches the buttons after which others have less to work on.
 	ending = regexp.MustCompile(`(?i)sign out|cancel|delete|remove|revoke|close|pause|publish|empty|clear|leave|×`)
 	// deadEnd matches what a page says if the link or button that led to it should not have been there.
