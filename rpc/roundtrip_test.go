@@ -48,12 +48,19 @@ func TestEveryFieldCrossesTheWire(t *testing.T) {
 	}
 }
 
+const ofOperations = "only the organizers' operations set it"
+
 const passedOn = "a node passes the report on as it is"
 
 // The round-trip tests must set every field at least once. notSet lists the exceptions, each with its reason.
 var notSet = []exempt{
 	field(func(v *command.Draw) any { return &v.OfferBeacon }, "see TestALiveWaitingRoomUsesDrandByDefault of the frontend"),
-	field(func(v *command.MarkRefunded) any { return &v.AtProvider }, "only the organizers' operations set it"),
+	field(func(v *command.MarkRefunded) any { return &v.AtProvider }, ofOperations),
+	field(func(v *command.MarkRefunded) any { return &v.AsCredit }, ofOperations),
+	field(func(v *command.Refund) any { return &v.OnlyDonation }, ofOperations),
+	field(func(v *command.Refund) any { return &v.AsCredit }, ofOperations),
+	field(func(v *command.PutPerson) any { return &v.IsAddressee }, ofOperations),
+	field(func(v *command.SetRestoreEpoch) any { return &v.EndVoucherPayments }, "only a restore sets it"),
 	field(func(v *command.Hold) any { return &v.Allocation }, byName),
 	field(func(v *command.Hold) any { return &v.SpecVersion }, byName),
 	field(func(v *command.Swap) any { return &v.Allocation }, byName),
@@ -124,6 +131,7 @@ var notTraced = []exempt{
 	field(func(v *holdfast.Ticket) any { return &v.Continues }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.Original }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.ExternalCode }, notInBill),
+	field(func(v *holdfast.Ticket) any { return &v.Voucher }, notInBill),
 	field(func(v *holdfast.Import) any { return &v.ID }, notInBill),
 	field(func(v *holdfast.Import) any { return &v.PriceMinor }, notInBill),
 	field(func(v *holdfast.Import) any { return &v.State }, notInBill),

@@ -182,18 +182,18 @@ func TestTheEmailOfAnAddOnOpensNoOtherTicket(t *testing.T) {
 	s.Settle()
 	answer, _ := s.Change(buyer, first, checkouthttp.ChangeRequest{AddOns: map[string]int{"Parking": 1}}, "pm_card_visa")
 	parking := s.Link(answer.WantPayment("sold").Order)
-	wantLinks := func(want int) {
+	wantLinks := func(want int, link string) {
 		t.Helper()
 		emails, _ := s.Settle()
-		if text := emails[0].Message.Text; strings.Count(text, "/o/ord_")+strings.Count(text, "&also=") != want || !strings.Contains(text, parking) {
-			t.Errorf("the email should open %d orders, with that of the add-on:\n%s", want, text)
+		if text := emails[0].Message.Text; strings.Count(text, "/o/ord_")+strings.Count(text, "&also=") != want || !strings.Contains(text, link) {
+			t.Errorf("the email should open %d orders, with %s:\n%s", want, link, text)
 		}
 	}
-	wantLinks(1)
+	wantLinks(1, parking)
 
 	// Sending again is about the whole purchase.
 	buyer.Form(s.Frontend, parking, webtest.Below(parking, "/email"), url.Values{})
-	wantLinks(2)
+	wantLinks(2, "&also=")
 }
 
 func TestATemporaryLinkDoesNotRenewItselfThroughAnotherOrder(t *testing.T) {
