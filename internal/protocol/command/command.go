@@ -10,9 +10,9 @@
 //
 //	length uint16 | kind uint8 | id [16] | event uint32 | body
 //
-// where length counts the bytes that follow it. If the highest bit of kind is set, a 16-byte idempotency key follows
-// the event. Some commands, such as PutEvent and PutImage, can exceed 64 KiB (see Kind.MayBeLong). Their length field
-// is 0xFFFF, followed by the true length as uint32.
+// where length counts the bytes that follow it. If the lower seven bits of kind are 0, the kind is 128 or more, and stands in one
+// more byte after the event. If the highest bit of kind is set, a 16-byte idempotency key precedes the body. Some commands,
+// such as PutEvent and PutImage, can exceed 64 KiB (see Kind.MayBeLong). Their length field is 0xFFFF, followed by the true length as uint32.
 package command
 
 import (
@@ -63,14 +63,24 @@ const (
 	keyBytes    = len(holdfast.IdempotencyKey{})
 	// keyFlag is a bit in the encoded kind byte. If it is set, an idempotency key follows the header.
 	keyFlag = 0x80
+	// highKindMin is the first kind that does not fit beside keyFlag.
+	highKindMin Kind = keyFlag
 )
+
+// keyOffset returns the offset at which an encoded command has its idempotency key, if it has one.
+func keyOffset(cmd []byte) int {
+	if cmd[0]&^keyFlag == 0 {
+		return headerBytes + 1
+	}
+	return headerBytes
+}
 
 // bodyOffset returns the offset of an encoded command's body, which follows the header and any idempotency key.
 func bodyOffset(cmd []byte) int {
 	if cmd[0]&keyFlag != 0 {
-		return headerBytes + keyBytes
+		return keyOffset(cmd) + keyBytes
 	}
-	return headerBytes
+	return keyOffset(cmd)
 }
 
 // longLengthMarker in a command's length field means that the true length follows as uint32.
@@ -117,12 +127,18 @@ func Append(b []byte, c Command) []byte {
 		b = append(b, 0, 0)
 	}
 	start := len(b)
-	kind := byte(h.Kind)
+	var kind byte
+	if h.Kind < highKindMin {
+		kind = byte(h.Kind)
+	}
 	if h.IdempotencyKey != (holdfast.IdempotencyKey{}) {
 		kind |= keyFlag
 	}
 	b = append(append(b, kind), h.ID[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(h.Event))
+	if h.Kind >= highKindMin {
+		b = append(b, byte(h.Kind))
+	}
 	if kind&keyFlag != 0 {
 		b = append(b, h.IdempotencyKey[:]...)
 	}
@@ -148,8 +164,14 @@ func Encode(c Command) []byte {
 	return b[2:]
 }
 
-// KindOf returns the kind of an encoded command. cmd must not include the length prefix.
-func KindOf(cmd []byte) Kind { return Kind(cmd[0] &^ keyFlag) }
+// KindOf returns the kind of an encoded command, or 0 if it names none. cmd must not include the length prefix.
+func KindOf(cmd []byte) Kind {
+	kind := Kind(cmd[0] &^ keyFlag)
+	if kind == 0 && len(cmd) > headerBytes && Kind(cmd[headerBytes]) >= highKindMin {
+		return Kind(cmd[headerBytes])
+	}
+	return kind
+}
 
 // IDOf returns the id of an encoded command. cmd must be a single command, as Split returns it.
 func IDOf(cmd []byte) holdfast.CommandID { return holdfast.CommandID(cmd[1:17]) }
@@ -163,16 +185,16 @@ func EventOf(cmd []byte) holdfast.EventID {
 }
 
 // HasHeader reports whether an encoded command is long enough for KindOf and EventOf.
-func HasHeader(cmd []byte) bool { return len(cmd) >= headerBytes }
+func HasHeader(cmd []byte) bool { return len(cmd) >= headerBytes && len(cmd) >= keyOffset(cmd) }
 
-// HeaderOf returns a copy of the part of an encoded command that KindOf and EventOf read.
-func HeaderOf(cmd []byte) []byte { return bytes.Clone(cmd[:min(len(cmd), headerBytes)]) }
+// HeaderOf returns a copy of the part of an encoded command that KindOf and EventOf read. HasHeader must be true.
+func HeaderOf(cmd []byte) []byte { return bytes.Clone(cmd[:keyOffset(cmd)]) }
 
 // HasKey reports whether an encoded command has an idempotency key. cmd must not include the length prefix.
 func HasKey(cmd []byte) bool { return cmd[0]&keyFlag != 0 }
 
 // KeyOf returns the idempotency key of a command for which HasKey is true.
-func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(cmd[headerBytes:]) }
+func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(cmd[keyOffset(cmd):]) }
 
 // IntentOf returns the kind of an encoded command, and a hash of its event and its body. So the hash is equal for commands
 // that say the same, whatever their ids and idempotency keys. Bytes that are too short for a command give zeros.

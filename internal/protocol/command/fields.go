@@ -62,6 +62,9 @@ var zeros [256]byte
 func (r *reader) header() Header {
 	kind := r.u8()
 	h := Header{Kind: Kind(kind &^ keyFlag), ID: r.id16(), Event: holdfast.EventID(r.u32())}
+	if h.Kind == 0 {
+		h.Kind = Kind(r.u8())
+	}
 	if kind&keyFlag != 0 {
 		h.IdempotencyKey = r.id16()
 		if h.IdempotencyKey == (holdfast.IdempotencyKey{}) {

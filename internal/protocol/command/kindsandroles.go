@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/role"
 )
 
-// Kind is the number of a command's row in the table, from 1 to 127. The numbers are stored in logs: never change them,
+// Kind is the number of a command's row in the table, from 1 to 255. The numbers are stored in logs: never change them,
 // only add new ones. KindFor returns the kind of a command struct.
 type Kind uint8
 

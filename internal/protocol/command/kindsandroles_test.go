@@ -20,7 +20,7 @@ import (
 func TestEveryRowHasRolesAndItsOwnNameAndStruct(t *testing.T) {
 	names := map[string]bool{}
 	for _, kind := range command.Kinds() {
-		if kind >= 128 || kind.Roles() == 0 || names[kind.String()] ||
+		if kind.Roles() == 0 || names[kind.String()] ||
 			command.KindOf(command.Encode(kind.New())) != kind {
 			t.Errorf("row %d, %s, with roles %b", uint8(kind), kind, kind.Roles())
 		}
