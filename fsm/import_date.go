@@ -66,7 +66,7 @@ func (d *dateRun) planAddOnMoves(former *importedTicket, leaving ticketSet, newO
 		}
 		moves = append(moves, move)
 	}
-	if len(moves) > 0 && len(orders)-1+newOrders+len(moves) > s.limits.LinksPerOrderMax {
+	if len(moves) > 0 && len(orders)-1+newOrders+len(moves) > s.linksPerOrderMax() {
 		return nil, query.ImportAtLimit
 	}
 	return moves, 0

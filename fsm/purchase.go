@@ -155,11 +155,12 @@ func (s *state) linkViews(o *orderRecord) (views []holdfast.OrderLink) {
 	}
 	own := s.slotOf(o)
 	madeOwn := s.changeThatMade(o)
-	for _, slot := range s.ordersOfPurchase(o) {
+	for _, madeOther := range slices.Insert(s.changes.Values(p.Changes), 0, changeRecord{Order: p.First}) {
+		slot := madeOther.Order
 		other := s.orders.At(slot)
 		v := holdfast.OrderLink{Relation: holdfast.Relative, Event: s.eventOf(other).id, Order: s.idOf(other),
 			Code: other.Code, At: holdfast.WallTime(max(o.SoldAtMs, other.SoldAtMs))}
-		switch madeOther := s.changeThatMade(other); {
+		switch {
 		case slot == own:
 			continue
 		case madeOwn.Origin == slot:

@@ -43,7 +43,18 @@ func (s *state) changeThatMade(o *orderRecord) changeRecord {
 
 // hasRoomForChange reports whether an order's purchase can take another order.
 func (s *state) hasRoomForChange(o *orderRecord) bool {
-	return len(s.changes.Values(s.purchaseOf(o).Changes)) < s.limits.LinksPerOrderMax
+	return len(s.changes.Values(s.purchaseOf(o).Changes)) < s.linksPerOrderMax()
+}
+
+// fewLinks is holdfast.LinksPerOrderMax at cluster version 1.
+const fewLinks = 15
+
+// linksPerOrderMax returns how many orders a purchase can have beside its first.
+func (s *state) linksPerOrderMax() int {
+	if s.clusterVersion < 2 {
+		return min(s.limits.LinksPerOrderMax, fewLinks)
+	}
+	return s.limits.LinksPerOrderMax
 }
 
 // hasChangeHoldsLeft reports whether the buyer of an order's purchase may hold seats for a change once more.

@@ -63,11 +63,21 @@ func TestAPurchaseHasOnePendingChange(t *testing.T) {
 func TestAPurchaseHasALimitedNumberOfOrders(t *testing.T) {
 	s := newExchangesWithFees(t)
 	order := s.paidOrder("pi_1", 10)
+	first := order
+	s.applied = nil // a snapshot after each entry would take long
 	for i := range holdfast.SeatIndex(holdfast.LinksPerOrderMax) {
-		order = s.exchangeAtNoCost(order, 1, 11-i%2)
+		change := exchangeFor(order, 1, 11-i%2).(*command.HoldChange) // by staff, because a buyer has fewer changes
+		hold := s.must(holdfast.OK, &command.StaffHold{Change: change.Change, Selections: change.Selections}).Hold
+		s.must(holdfast.OK, &command.ChangeOrder{Order: order, Hold: hold})
+		order = hold.Order()
 	}
 	s.m = restored(t, snapshot(t, s.m))
 	s.must(holdfast.ChangeNotAllowed, exchangeFor(order, 1, 12))
+
+	p, _ := s.m.PurchaseView(s.m.state.events[0].id, order)
+	equal(t, "orders", len(p.Orders), holdfast.LinksPerOrderMax+1)
+	equal(t, "links to the first order, the origin and the successor", len(p.Orders[100].Links), 3)
+	equal(t, "the purchase of an order", p.Orders[100].PurchaseID(), first)
 }
 
 func TestAPlainPurchaseNeedsNoRecord(t *testing.T) {

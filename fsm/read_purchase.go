@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
@@ -26,8 +28,12 @@ func (m *Machine) PurchaseView(event holdfast.EventID, id holdfast.OrderID) (p h
 	}
 	s := &m.state
 	p.Status = holdfast.StatusCancelled // the last in the list
-	for _, slot := range m.state.ordersOfPurchase(m.state.orders.At(s.holds.At(hold).Order)) {
+	slots := s.ordersOfPurchase(s.orders.At(s.holds.At(hold).Order))
+	for _, slot := range slots {
 		order := s.orderView(slot)
+		if len(slots) > fewLinks+1 { // the answer would grow with the square of the orders
+			order.Links = withoutRelatives(order.Links)
+		}
 		if order.Status != holdfast.StatusExchanged {
 			p.Status = min(p.Status, order.Status)
 		}
@@ -39,6 +45,12 @@ func (m *Machine) PurchaseView(event holdfast.EventID, id holdfast.OrderID) (p h
 	p.Code = p.Orders[0].Code
 	p.Breakdown.Total = m.event(event).money(p.Balance.TotalMinor)
 	return p, true
+}
+
+// withoutRelatives returns the first link, which leads to the purchase's first order, and those that are no holdfast.Relative.
+func withoutRelatives(links []holdfast.OrderLink) []holdfast.OrderLink {
+	others := slices.DeleteFunc(links[1:], func(link holdfast.OrderLink) bool { return link.Relation == holdfast.Relative })
+	return slices.Concat(links[:1], others)
 }
 
 // addToBalance adds the balance of an order to that of its purchase.

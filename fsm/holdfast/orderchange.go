@@ -9,8 +9,8 @@ import (
 // the same buyer, which is linked to the old one. docs/concepts/money.md has the rules.
 
 const (
-	// LinksPerOrderMax limits the other orders that changes can link to an order.
-	LinksPerOrderMax = 15
+	// LinksPerOrderMax limits the other orders of an order's purchase. Until the upgrade from v0.1.0 is finalized, it is 15.
+	LinksPerOrderMax = 255
 	// ChangeHoldsMax is how often a buyer can hold seats for a change of one purchase.
 	ChangeHoldsMax = 20
 )

@@ -8,7 +8,7 @@ type Purchase struct {
 	ID   OrderID   // of its first order
 	Code OrderCode // of its first order
 	// Orders has the first sale and one order for each change, oldest first. The Event of another date than the one that
-	// was asked has no Name.
+	// was asked has no Name. If there are more than 16, their Links name no Relative but the first order.
 	Orders []Order
 	// Status is the first in the list of statuses that one of the orders has, but never StatusExchanged.
 	Status OrderStatus
