@@ -20,8 +20,9 @@ func init() { handle((*Machine).putShow, (*Machine).fillPutShowResult) }
 // showRecord is what the dates of a show share. It is replaced, never changed. Each date that follows it points to it, so it
 // is offloaded and migrates with them, and leaves the memory with the last.
 type showRecord struct {
-	Version uint32         `cbor:"1,keyasint,omitzero"`
-	Spec    eventspec.Spec `cbor:"2,keyasint"`
+	Version uint32                 `cbor:"1,keyasint,omitzero"`
+	Spec    eventspec.Spec         `cbor:"2,keyasint"`
+	Classes []eventspec.PriceClass `cbor:"8,keyasint,omitempty"`
 }
 
 // dateRecord has the overrides of one date. It is replaced, never changed.
@@ -61,8 +62,9 @@ func (s *state) setRecord(e *event, r *showRecord) {
 // touchRecord raises the version of the record that a date follows, if any, because that date has changed by itself.
 func (s *state) touchRecord(e *event) {
 	if e.overrides != nil {
-		r := s.recordOf(e)
-		s.setRecord(e, &showRecord{Version: r.Version + 1, Spec: r.Spec})
+		next := *s.recordOf(e)
+		next.Version++
+		s.setRecord(e, &next)
 	}
 }
 
@@ -81,7 +83,7 @@ func (s *state) overrideAllocation(e *event, seats map[seatKey]bool, to holdfast
 		return
 	}
 	s.touchRecord(e)
-	show := eventspec.Show{Spec: e.show.Spec, Dates: []eventspec.Date{e.overrides.Date}}
+	show := eventspec.Show{Spec: e.show.Spec, Classes: e.show.Classes, Dates: []eventspec.Date{e.overrides.Date}}
 	if e.overrides.Date.Plan != "" {
 		show.Plans = []eventspec.SeatingPlan{e.overrides.Plan}
 	}
@@ -150,7 +152,7 @@ func (m *Machine) putShow(c *command.PutShow) holdfast.Outcome {
 	withIDs.Show.Spec = m.sharedWithIDs(e, &c.Show.Spec)
 	shared := &withIDs.Show.Spec
 	puts := withIDs.ForEachDate()
-	same := old.Version != 0 && eventspec.SameShared(old.Spec, *shared)
+	same := old.Version != 0 && eventspec.SameShared(old.Spec, *shared) && slices.EqualFunc(old.Classes, c.Show.Classes, eventspec.Equal)
 	updates := make([]*update, len(puts))
 	overrides := make([]*dateRecord, len(puts))
 	for i, put := range puts {
@@ -170,7 +172,7 @@ func (m *Machine) putShow(c *command.PutShow) holdfast.Outcome {
 	}
 
 	version := max(old.Version, e.version) + 1 // so it differs from each version that the show had without a record
-	m.state.updateOverrides(e, &old.Spec, shared)
+	m.state.updateOverrides(e, &old.Spec, &withIDs.Show)
 	for i, put := range puts {
 		date := m.event(put.Event)
 		date.overrides = overrides[i]
@@ -182,7 +184,7 @@ func (m *Machine) putShow(c *command.PutShow) holdfast.Outcome {
 		invariant.Require(refusal == nil, "the codes of a date no longer fit")
 		m.applyUpdate(date, updates[i])
 	}
-	m.state.setRecord(e, &showRecord{Version: version, Spec: *shared})
+	m.state.setRecord(e, &showRecord{Version: version, Spec: *shared, Classes: c.Show.Classes})
 	return holdfast.OK
 }
 
@@ -198,7 +200,8 @@ func (m *Machine) sharedWithIDs(e *event, written *eventspec.Spec) eventspec.Spe
 // updateOverrides gives the overrides of all dates the names of the record's next version. It ends the link to the record
 // for each date whose overrides refer to something that this version lacks. Unless the command lists it again, such a date,
 // usually a past one, keeps its description as its own.
-func (s *state) updateOverrides(e *event, old, next *eventspec.Spec) {
+func (s *state) updateOverrides(e *event, old *eventspec.Spec, show *eventspec.Show) {
+	next := &show.Spec
 	sameID := func(a, b eventspec.Tier) bool { return a.ID == b.ID }
 	keepsTiers := slices.EqualFunc(old.Tiers, next.Tiers[:min(len(old.Tiers), len(next.Tiers))], sameID)
 	keepsSeats := eventspec.Equal(old.WithNamesOf(next).Sections, next.Sections)
@@ -212,8 +215,9 @@ func (s *state) updateOverrides(e *event, old, next *eventspec.Spec) {
 		if own.Plan == "" {
 			planFits = keepsSeats || len(own.Allocations) == 0
 		}
+		lostClass := own.Class != "" && show.Class(own.Class) == nil
 		date.overrides = names.follow(*date.overrides)
-		if !planFits || date.overrides == nil {
+		if !planFits || lostClass || date.overrides == nil {
 			date.show = nil
 			date.overrides = nil
 		}
@@ -308,6 +312,7 @@ func (m *Machine) Show(id holdfast.EventID) (v view.Show, found bool) {
 	record := m.state.recordOf(e)
 	v.Version = record.Version
 	v.Spec = record.Spec
+	v.Classes = record.Classes
 	dates := slices.DeleteFunc(m.state.showOf(e), func(date *event) bool { return date.overrides == nil })
 	slices.SortFunc(dates, func(a, b *event) int {
 		return cmp.Or(cmp.Compare(a.spec.Details.Starts.UnixMs, b.spec.Details.Starts.UnixMs), cmp.Compare(a.id, b.id))

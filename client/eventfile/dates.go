@@ -32,6 +32,8 @@ type Date struct {
 	Name string `yaml:"name,omitempty" example:"hamlet-premiere"`
 	// Another venue than the show's. Without `time_zone` or `plan`, it has the show's.
 	Venue Venue `yaml:"venue,omitempty"`
+	// One of the show's `price_classes`. The date's own prices replace those of its class.
+	PriceClass string `yaml:"price_class,omitempty" example:"Top game"`
 	// Other prices than the show's, by the names of its tiers. Such a tier has none of the show's early prices. A price
 	// type keeps its price, unless a concession would then cost more than this one, or a surcharge less.
 	Prices map[string]Price `yaml:"prices,omitempty" example:"{Stalls: '59.00'}"`
@@ -86,12 +88,12 @@ func (f *File) Show() eventspec.Show {
 	named := *f
 	named.Dates = slices.Clone(f.Dates)
 	named.NameNewDates(nil)
-	return eventspec.Show{Spec: f.Spec, Plans: f.Plans, Dates: named.Dates}
+	return eventspec.Show{Spec: f.Spec, Classes: f.Classes, Plans: f.Plans, Dates: named.Dates}
 }
 
 // FileOf is the inverse of File.Show.
 func FileOf(show eventspec.Show) File {
-	return File{Spec: show.Spec, Plans: show.Plans, Dates: show.Dates}
+	return File{Spec: show.Spec, Classes: show.Classes, Plans: show.Plans, Dates: show.Dates}
 }
 
 // Events returns the events that the file describes: one for each date, or else Spec alone. They share memory with Spec.
@@ -167,6 +169,11 @@ func (f *reader) readDates(in *Event) {
 		f.addError("plans", "only a show with dates has several seating plans: use sections")
 		return
 	}
+	if len(in.Dates) == 0 && len(in.PriceClasses) > 0 {
+		f.addError("price_classes", "only a show with dates has price classes: use the prices of the tiers")
+		return
+	}
+	f.readPriceClasses(in.PriceClasses)
 	listed := f.readPlans(in.Plans)
 	for i, d := range in.Dates {
 		f.show.Dates = append(f.show.Dates, f.readDate(in, &d, listed, fmt.Sprintf("dates[%d]", i)))
@@ -202,7 +209,8 @@ func (f *reader) readDate(event *Event, in *Date, listed map[string]eventspec.Se
 	out.Ends = f.timeIn(zone, in.Ends, field+".ends")
 	out.OnSale = f.timeIn(zone, in.OnSale, field+".on_sale")
 	out.DoorStaff = lowerCase(in.DoorStaff)
-	out.Prices = f.readDatePrices(in, field)
+	out.Class = f.checkedClass(in.PriceClass, field+".price_class")
+	out.Prices = f.readOwnPrices(in.priceLists(), field)
 	f.readLinked(&in.Tax, &out.Tax, field+".tax")
 	if out.Tax.Tickets.Set && !f.spec.PaymentRules.Enabled() {
 		f.addError(field+".tax.percent", "the show takes no payments, so it has no tax")
@@ -240,49 +248,6 @@ func lowerCase(texts []string) (lower []string) {
 		lower = append(lower, strings.ToLower(text))
 	}
 	return lower
-}
-
-func (f *reader) readDatePrices(in *Date, field string) (all []eventspec.TierPrice) {
-	read := func(prices map[string]Price, key string, like eventspec.TierPrice) {
-		for _, tier := range slices.Sorted(maps.Keys(prices)) {
-			at := field + "." + key + "." + tier
-			f.tierNamed(tier, at)
-			like.Tier = tier
-			like.PriceMinor = f.price(prices[tier], at)
-			all = append(all, like)
-		}
-	}
-	read(in.Prices, "prices", eventspec.TierPrice{})
-	read(in.AddOnPrices, "add_on_prices", eventspec.TierPrice{})
-	for _, name := range slices.Sorted(maps.Keys(in.TypePrices)) {
-		read(in.TypePrices[name], "type_prices."+name, eventspec.TierPrice{PriceType: name})
-	}
-	read(in.EarlyPrices, "early_prices", eventspec.TierPrice{Early: true})
-	return all
-}
-
-// formatDatePrice puts one of a date's prices into its list.
-func formatDatePrice(out *Date, own eventspec.TierPrice, s *eventspec.Spec) {
-	with := func(prices map[string]Price) map[string]Price {
-		if prices == nil {
-			prices = map[string]Price{}
-		}
-		prices[own.Tier] = formatMinor(own.PriceMinor, s.Currency)
-		return prices
-	}
-	switch {
-	case own.PriceType != "":
-		if out.TypePrices == nil {
-			out.TypePrices = map[string]map[string]Price{}
-		}
-		out.TypePrices[own.PriceType] = with(out.TypePrices[own.PriceType])
-	case own.Early:
-		out.EarlyPrices = with(out.EarlyPrices)
-	case slices.ContainsFunc(s.Tiers, func(t eventspec.Tier) bool { return t.AddOn && t.Name == own.Tier }):
-		out.AddOnPrices = with(out.AddOnPrices)
-	default:
-		out.Prices = with(out.Prices)
-	}
 }
 
 // SavedPlanName returns what a show calls its copy of a saved venue's plan.
@@ -343,6 +308,7 @@ func (f *File) Describe() Event {
 	out.Doors = ""
 	out.Starts = ""
 	out.Ends = ""
+	out.PriceClasses = formatPriceClasses(f.Classes, &f.Spec)
 	show := eventspec.Show{Spec: f.Spec.WithoutRemoved(), Plans: f.Plans}
 	for i := range f.Plans {
 		out.Plans = append(out.Plans, DescribePlan(&f.Plans[i], show.Spec.Tiers))
@@ -351,9 +317,8 @@ func (f *File) Describe() Event {
 		date := Date{Name: d.Name, Doors: formatTime(d.Doors), Starts: formatTime(d.Starts), Ends: formatTime(d.Ends),
 			Venue: Venue{TimeZone: d.TimeZone, Plan: d.Plan}}
 		formatLinked(&date.Venue, &d.Venue, f.Spec.Currency)
-		for _, own := range d.Prices {
-			formatDatePrice(&date, own, &f.Spec)
-		}
+		date.PriceClass = d.Class
+		formatOwnPrices(date.priceLists(), d.Prices, &f.Spec)
 		formatLinked(&date.Tax, &d.Tax, f.Spec.Currency)
 		date.OnSale = formatTime(d.OnSale)
 		date.DoorStaff = d.DoorStaff

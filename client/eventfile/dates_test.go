@@ -69,6 +69,8 @@ func TestMistakesOfDatesAreAtTheirFields(t *testing.T) {
 		{"2027-03-14 15:00", "2027-03-13 19:30", "dates[2].starts"},
 		{"2027-03-13 19:00", "2027-03-13 20:00", "dates[1].starts"},
 		{"venue: {name: Park}", "prices: {B: 5}", "dates[2].prices.B"},
+		{"venue: {name: Park}", "price_class: Top", "dates[2].price_class"},
+		{"title: Hamlet", "price_classes: [{name: Top, prices: {B: 5}}]", "price_classes[0].prices.B"},
 		{"name: premiere", "name: Premiere", "dates[0].name"},
 		{"venue: {name: Park}", "name: premiere", "dates[2].name"},
 		{"premiere, allocations: [{name: Press", "premiere, allocations: [{name: Guests", "dates[0].allocations[0].name"},

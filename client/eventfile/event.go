@@ -90,6 +90,8 @@ type Event struct {
 	ShowStock bool `yaml:"show_stock,omitempty"`
 	// List of price categories. One with a `quantity` is a ticket type.
 	Tiers []Tier `yaml:"tiers" jsonschema:"required"`
+	// List of the price classes of a show with dates. A date names one in `price_class`, and then has its prices.
+	PriceClasses []PriceClass `yaml:"price_classes,omitempty" max:"PriceClassesMax"`
 	// List of the parts of the venue, unless `venue.plan` has them. Each has rows of numbered seats, or is general
 	// admission.
 	Sections []Section `yaml:"sections,omitempty"`

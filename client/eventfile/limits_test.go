@@ -35,14 +35,15 @@ func TestFilesCanHaveExactlyWhatTheLimitsAllow(t *testing.T) {
 		limit       int
 		file, entry string
 	}{
-		"phases":      {eventspec.PhasesMax, whole + "phases: %s", "{name: p#, opens: @ 10:00}"},
-		"days":        {holdfast.DaysMax, whole + "days: %s", "{name: d#, starts: @ 10:00, ends: @ 20:00}"},
-		"dates":       {eventspec.DatesMax, whole + "dates: %s", "{starts: @ 20:00}"},
-		"entrances":   {eventspec.EntrancesMax, whole + "entrances: %s", "{name: e#}"},
-		"sites":       {eventspec.EmbedSitesMax, whole + "embed: %s", "'https://s#.example.org'"},
-		"performers":  {eventspec.PerformersMax, whole + "performers: %s", "p#"},
-		"price types": {eventspec.PriceTypesMax, whole + "price_types: %s", "{name: t#}"},
-		"questions":   {eventspec.QuestionsMax, whole + "questions: %s", "{name: q#, label: Why, type: text}"},
+		"phases":        {eventspec.PhasesMax, whole + "phases: %s", "{name: p#, opens: @ 10:00}"},
+		"days":          {holdfast.DaysMax, whole + "days: %s", "{name: d#, starts: @ 10:00, ends: @ 20:00}"},
+		"dates":         {eventspec.DatesMax, whole + "dates: %s", "{starts: @ 20:00}"},
+		"price classes": {eventspec.PriceClassesMax, whole + "dates: [{starts: 2027-01-12 20:00}]\nprice_classes: %s", "{name: c#}"},
+		"entrances":     {eventspec.EntrancesMax, whole + "entrances: %s", "{name: e#}"},
+		"sites":         {eventspec.EmbedSitesMax, whole + "embed: %s", "'https://s#.example.org'"},
+		"performers":    {eventspec.PerformersMax, whole + "performers: %s", "p#"},
+		"price types":   {eventspec.PriceTypesMax, whole + "price_types: %s", "{name: t#}"},
+		"questions":     {eventspec.QuestionsMax, whole + "questions: %s", "{name: q#, label: Why, type: text}"},
 		"allocations": {eventspec.AllocationsMax, whole + "allocations: %s",
 			"{name: a#, seats: [{section: Floor, units: #-#}]}"},
 		"price steps": {eventspec.PriceStepsMax, head + sections + "tiers: [{name: all, price: 10, steps: %s}]",

@@ -104,6 +104,8 @@ type File struct {
 	Dates []eventspec.Date        // a date has no name if the file gives none
 	Plans []eventspec.SeatingPlan // those that the dates name
 	Image []byte                  // nil if there is no image, or the file refers to it only by hash
+	// Classes are the price classes of a show.
+	Classes []eventspec.PriceClass
 	// SkipDefaults names the parts that FillDefaults leaves empty.
 	SkipDefaults []string
 	// UsesSavedVenues is true if a venue was copied from a saved one while the file was read.
@@ -216,7 +218,7 @@ func readFile(sources Sources, name string, root *yaml.Node) (File, error) {
 		return File{}, invalidFile(f.errors())
 	}
 	return File{Spec: f.spec, Dates: f.show.Dates, Plans: f.show.Plans, Image: f.image, SkipDefaults: f.skipDefaults,
-		UsesSavedVenues: f.usesSavedVenues}, nil
+		Classes: f.show.Classes, UsesSavedVenues: f.usesSavedVenues}, nil
 }
 
 func invalidFile(err error) error {

@@ -22,6 +22,7 @@ type Date struct {
 	TimeZone string      `cbor:"6,keyasint,omitzero"` // IANA name
 	Plan     string      `cbor:"7,keyasint,omitzero"` // name of one of Show.Plans
 	Prices   []TierPrice `cbor:"8,keyasint,omitempty"`
+	Class    string      `cbor:"16,keyasint,omitzero"` // name of one of Show.Classes
 	// Allocations adds seats of the date's seating plan to the show's allocations of these names, or with PublicName puts
 	// them on public sale.
 	Allocations []Allocation `cbor:"9,keyasint,omitempty"`
@@ -213,19 +214,20 @@ func (d *Date) validateOverrides(shared *Spec) error {
 	if d.OnSale.Relative || d.OnSale.OffsetMs != 0 || d.OnSale.UnixMs < 0 || d.OnSale.UnixMs > InstantMsMax {
 		return invalid("on_sale", "this needs a date and a time")
 	}
-	return cmp.Or(d.validatePrices(shared), shared.validateSeatsOf(d.Allocations))
+	return cmp.Or(shared.validateOwnPrices(d.Prices), shared.validateSeatsOf(d.Allocations))
 }
 
-func (d *Date) validatePrices(shared *Spec) error {
+// validateOwnPrices checks the prices of a date or a price class against the shared description.
+func (s *Spec) validateOwnPrices(prices []TierPrice) error {
 	priced := map[TierPrice]bool{}
-	for _, own := range d.Prices {
-		tier := indexOf(shared.Tiers, own.Tier)
+	for _, own := range prices {
+		tier := indexOf(s.Tiers, own.Tier)
 		key := TierPrice{Tier: own.Tier, PriceType: own.PriceType, Early: own.Early}
 		if tier < 0 || priced[key] || own.PriceMinor < 0 || own.PriceMinor > PriceMinorMax {
 			return invalid("prices", "%q is not a tier, appears twice, or has no valid price", own.Tier)
 		}
 		priced[key] = true
-		if own.PriceType != "" && (own.Early || shared.Tiers[tier].AddOn || indexOf(shared.Prices.Types, own.PriceType) < 1) {
+		if own.PriceType != "" && (own.Early || s.Tiers[tier].AddOn || indexOf(s.Prices.Types, own.PriceType) < 1) {
 			return invalid("type_prices", "%q has no further price type %q", own.Tier, own.PriceType)
 		}
 	}

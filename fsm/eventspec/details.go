@@ -9,7 +9,9 @@ import (
 // Details describe the show to buyers.
 type Details struct {
 	// Groups events that are different dates of the same show: see Spec.ShowKey.
-	Show        string `cbor:"1,keyasint,omitzero"`
+	Show string `cbor:"1,keyasint,omitzero"`
+	// PriceClass names the price class of a show's date, for reports. Show.Event sets it, and buyers do not see it.
+	PriceClass  string `cbor:"16,keyasint,omitzero"`
 	Description string `cbor:"2,keyasint,omitzero"` // Markdown
 	Image       Image  `cbor:"3,keyasint,omitzero"`
 	Venue       Venue  `cbor:"4,keyasint,omitzero"`
@@ -93,7 +95,7 @@ type detail[T any] struct {
 func (d *Details) texts() []detail[string] {
 	return []detail[string]{
 		{"show", &d.Show}, {"venue.name", &d.Venue.Name}, {"venue.address", &d.Venue.Address},
-		{"venue.city", &d.Venue.City},
+		{"venue.city", &d.Venue.City}, {"price_class", &d.PriceClass},
 		{"contact.name", &d.Contact.Name}, {"contact.email", &d.Contact.Email},
 	}
 }

@@ -27,6 +27,8 @@ func (s *Spec) ShowKey() ShowKey { return ShowKey{s.Organization, s.ShowName()} 
 type Show struct {
 	// Spec is the shared description. It is valid as an event, with the times of any date.
 	Spec Spec `cbor:"1,keyasint"`
+	// Classes are the price classes, including those that no date has.
+	Classes []PriceClass `cbor:"8,keyasint,omitempty"`
 	// Plans are the seating plans that dates have instead of that of Spec.
 	Plans []SeatingPlan `cbor:"2,keyasint,omitempty"`
 	Dates []Date        `cbor:"3,keyasint,omitempty"`
@@ -57,7 +59,7 @@ func (s *Show) AddPlan(p SeatingPlan) string {
 
 // Only returns the show with just these dates, and the plans that they need.
 func (s *Show) Only(dates []Date) Show {
-	only := Show{Spec: s.Spec, Dates: dates}
+	only := Show{Spec: s.Spec, Classes: s.Classes, Dates: dates}
 	for _, d := range dates {
 		if plan := s.Plan(d.Plan); plan != nil && only.Plan(d.Plan) == nil {
 			only.Plans = append(only.Plans, *plan)
@@ -78,7 +80,8 @@ func (s *Show) SharedOn(d *Date) Spec {
 // Event returns the description of one date of a valid show. It lacks the tiers that have no seats on that date. It
 // shares memory with s and d.
 func (s *Show) Event(d *Date) Spec {
-	e := s.SharedOn(d).withSeats(d.Allocations).withPrices(d.Prices).withoutUnusedTiers()
+	e := s.SharedOn(d).withSeats(d.Allocations).withPrices(s.classPrices(d)).withPrices(d.Prices).withoutUnusedTiers()
+	e.Details.PriceClass = d.Class
 	e.PaymentRules = e.PaymentRules.withTax(d.Tax)
 	if len(d.DoorStaff) > 0 {
 		e.DoorStaff = d.DoorStaff
@@ -263,6 +266,9 @@ func (s *Show) CheckStructure() error {
 	case len(s.Spec.Days) > 0:
 		return invalid("days", "a show with dates cannot have days: make each festival an event of its own, for example by copying it")
 	}
+	if err := s.validateClasses(); err != nil {
+		return err
+	}
 	shared := map[string]*Spec{"": &s.Spec}
 	for i := range s.Plans {
 		plan := &s.Plans[i]
@@ -284,6 +290,8 @@ func (s *Show) CheckStructure() error {
 			return invalid(field+".name", "another date has the name %q", d.Name)
 		case shared[d.Plan] == nil:
 			return invalid(field+".venue.plan", "there is no seating plan %q", d.Plan)
+		case d.Class != "" && s.Class(d.Class) == nil:
+			return invalid(field+".price_class", "there is no price class %q", d.Class)
 		}
 		names[d.Name] = true
 		if err := d.validateOverrides(shared[d.Plan]); err != nil {

@@ -108,7 +108,15 @@ var otherSettings = map[string]field{
 		options: options("", "When the house is sold out", "section", "When their section is sold out",
 			"tier", "When their price category is sold out", "never", "Never")},
 
+	"price_classes.name":          {label: "Name"},
+	"price_classes.prices":        {label: "Prices"},
+	"price_classes.type_prices":   {label: "Prices of price types"},
+	"price_classes.early_prices":  {label: "Early prices"},
+	"price_classes.add_on_prices": {label: "Prices of add-ons"},
+
 	"prices":             {label: "Own prices"},
+	"price_class":        {label: "Price class"},
+	"price_classes":      {label: "Price classes"},
 	"type_prices":        {label: "Own prices of price types"},
 	"early_prices":       {label: "Own early prices"},
 	"add_on_prices":      {label: "Own prices of add-ons"},

@@ -90,7 +90,7 @@ func (f *Form) OtherPlans() bool {
 
 // fileOfPlan returns the show as if the opened date's plan were its only one.
 func (f *Form) fileOfPlan() eventfile.File {
-	file := eventfile.File{Spec: f.show.SharedOn(f.opened), Dates: f.datesWithPlan()}
+	file := eventfile.File{Spec: f.show.SharedOn(f.opened), Classes: f.show.Classes, Dates: f.datesWithPlan()}
 	for i := range file.Dates {
 		file.Dates[i].Plan = ""
 	}
@@ -138,7 +138,7 @@ func (f *Form) widen(edited *eventfile.File) eventfile.File {
 	chosen := f.ChosenDates()
 	inPlace := f.changesPlanInPlace(chosen)
 	plan := edited.Spec.Plan()
-	show := eventspec.Show{Spec: edited.Spec}
+	show := eventspec.Show{Spec: edited.Spec, Classes: f.show.Classes}
 	for _, old := range f.show.Plans {
 		old.Allocations = f.followAllocations(old.Allocations)
 		if !inPlace || old.Name != f.opened.Plan {

@@ -181,7 +181,7 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 	groups: []group{
 		{title: "Price types (concessions)", folded: true, list: "price_types", add: "Add a price type", first: []string{"Adult", "Child"},
 			intro:     "Such as adult, child or student. Each adds a price field above, and buyers choose one per ticket.",
-			priceRefs: []string{"tiers.*.prices.?", priceSteps + ".*.prices.?", "dates.*.type_prices.?"}, fields: []field{
+			priceRefs: []string{"tiers.*.prices.?", priceSteps + ".*.prices.?", "dates.*.type_prices.?", "price_classes.*.type_prices.?"}, fields: []field{
 				name,
 				{key: "per_order", label: "Maximum per order", kind: number, example: "No limit"},
 				{key: "needs_code", label: "Requires an access code", kind: tick},
@@ -434,7 +434,7 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout",
 				width: 6, example: "No delay", hint: "Withholding QR codes until shortly before the event deters touts."},
 		}},
 		{title: "Add-ons", folded: true, list: "add_ons", refs: []string{"entrances.*.admits.*"}, add: "New add-on",
-			priceRefs: []string{"dates.*.add_on_prices.?"},
+			priceRefs: []string{"dates.*.add_on_prices.?", "price_classes.*.add_on_prices.?"},
 			intro:     "Things that buyers can add to their tickets, such as parking or a programme.", fields: []field{
 				{key: "name", label: "Name", width: 3, standIn: anyName},
 				{key: "price", label: "Price", kind: price, width: 3, standIn: "0"},

@@ -22,8 +22,9 @@ var (
 
 	tierRefs = []string{"sections.*.tier", "sections.*.rows.*.tier", "sections.*.rows.*.seat_tiers.!", "plans.*.sections.*.tier",
 		"plans.*.sections.*.rows.*.tier", "plans.*.sections.*.rows.*.seat_tiers.!", "entrances.*.admits.*"}
-	tierPriceRefs = []string{"dates.*.prices.?", "dates.*.early_prices.?", "dates.*.type_prices.*.?"}
-	tierFields    = []field{
+	tierPriceRefs = []string{"dates.*.prices.?", "dates.*.early_prices.?", "dates.*.type_prices.*.?",
+		"price_classes.*.prices.?", "price_classes.*.early_prices.?", "price_classes.*.type_prices.*.?"}
+	tierFields = []field{
 		name,
 		{key: "description", label: "Description", example: "What it includes"},
 		{key: "per_person", label: "Limit per person", kind: number, example: "No limit"},

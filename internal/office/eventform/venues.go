@@ -183,10 +183,15 @@ func withoutUnusedTiers(file *eventfile.File) eventfile.Event {
 	}
 	described := file.Describe()
 	described.Tiers = slices.DeleteFunc(described.Tiers, func(t eventfile.Tier) bool { return unused[t.Name] })
+	var lists []map[string]eventfile.Price
 	for _, date := range described.Dates {
-		for _, prices := range append(slices.Collect(maps.Values(date.TypePrices)), date.Prices, date.EarlyPrices) {
-			maps.DeleteFunc(prices, func(tier string, _ eventfile.Price) bool { return unused[tier] })
-		}
+		lists = append(slices.AppendSeq(lists, maps.Values(date.TypePrices)), date.Prices, date.EarlyPrices)
+	}
+	for _, class := range described.PriceClasses {
+		lists = append(slices.AppendSeq(lists, maps.Values(class.TypePrices)), class.Prices, class.EarlyPrices)
+	}
+	for _, prices := range lists {
+		maps.DeleteFunc(prices, func(tier string, _ eventfile.Price) bool { return unused[tier] })
 	}
 	return described
 }

@@ -163,7 +163,8 @@ func (p *FilePlan) Changes() bool {
 	}
 	before := p.Before.Show()
 	after := p.written()
-	return !eventspec.SameShared(before.Spec, after.Spec) || slices.ContainsFunc(after.Dates, func(d eventspec.Date) bool {
+	isSame := eventspec.SameShared(before.Spec, after.Spec) && slices.EqualFunc(before.Classes, after.Classes, eventspec.Equal)
+	return !isSame || slices.ContainsFunc(after.Dates, func(d eventspec.Date) bool {
 		at := slices.IndexFunc(before.Dates, func(was eventspec.Date) bool { return was.Name == d.Name })
 		return at < 0 || !eventspec.Equal(before.Dates[at], d)
 	})

@@ -96,9 +96,10 @@ func showOf(s eventspec.Spec) eventspec.Show {
 	}
 	rate := s.PaymentRules.FeeTax
 	onSaleMs := s.Queue.SaleMs
-	return eventspec.Show{Spec: s, Plans: []eventspec.SeatingPlan{plan}, Dates: []eventspec.Date{{
+	classes := []eventspec.PriceClass{{Name: "Top", Prices: prices}}
+	return eventspec.Show{Spec: s, Classes: classes, Plans: []eventspec.SeatingPlan{plan}, Dates: []eventspec.Date{{
 		Name: "other", Doors: d.Doors, Starts: d.Starts, Ends: d.Ends, Venue: d.Venue, TimeZone: s.TimeZone.Name, Plan: "Other",
-		Prices: prices, Allocations: plan.Allocations,
+		Class: "Top", Prices: prices, Allocations: plan.Allocations,
 		Tax:    eventspec.DateTax{Tickets: rate, Fees: rate, AddOns: rate},
 		OnSale: eventspec.LocalTime{UnixMs: onSaleMs}, DoorStaff: []string{"steward@example.org"},
 	}}}

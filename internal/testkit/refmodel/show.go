@@ -54,6 +54,7 @@ func (m *model) refundResalesOfShow(e *modelEvent) {
 type modelRecord struct {
 	version uint32
 	spec    eventspec.Spec
+	classes []eventspec.PriceClass
 }
 
 // record returns the newest record that a date of the event's show has in memory. Its version is 0 if there is none.
@@ -98,13 +99,13 @@ func (m *model) putShow(e *modelEvent, c *command.PutShow) holdfast.Outcome {
 	}
 	c = new(*c)
 	c.Show.Spec = m.withIDs(e, c.Show.Spec, current)
-	same := old.version != 0 && eventspec.SameShared(old.spec, c.Show.Spec)
+	same := old.version != 0 && eventspec.SameShared(old.spec, c.Show.Spec) && slices.EqualFunc(old.classes, c.Show.Classes, eventspec.Equal)
 	var changes []func()
 	refusal := holdfast.OK
 	for i, put := range c.ForEachDate() {
 		date := m.events[put.Event]
 		d := c.Show.Dates[i]
-		overrides := &eventspec.Date{Venue: d.Venue, TimeZone: d.TimeZone, Prices: d.Prices, Tax: d.Tax, DoorStaff: d.DoorStaff}
+		overrides := &eventspec.Date{Venue: d.Venue, TimeZone: d.TimeZone, Class: d.Class, Prices: d.Prices, Tax: d.Tax, DoorStaff: d.DoorStaff}
 		change, outcome := m.planUpdate(date, put)
 		same = same && change == nil && outcome == holdfast.OK && eventspec.Equal(date.overrides, overrides)
 		if refusal == holdfast.OK {
@@ -123,7 +124,7 @@ func (m *model) putShow(e *modelEvent, c *command.PutShow) holdfast.Outcome {
 	case refusal != holdfast.OK:
 		return refusal
 	}
-	m.setRecord(e, modelRecord{max(old.version, e.version) + 1, c.Show.Spec})
+	m.setRecord(e, modelRecord{max(old.version, e.version) + 1, c.Show.Spec, c.Show.Classes})
 	for _, change := range changes {
 		change()
 	}
