@@ -91,5 +91,5 @@ func (c *Client) EventChanges(
 
 // Image downloads an event's image. It returns an error of kind holdfast.NotFound if no image has been uploaded.
 func (c *Client) Image(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) ([]byte, error) {
-	return conn.Ask(ctx, c, event, query.Image, query.None{}, conn.ReadOptions(opts)...)
+	return conn.Ask(ctx, c, event, query.Image, query.ImageRequest{}, conn.ReadOptions(opts)...)
 }

@@ -203,7 +203,9 @@ func (c *checker) checkOrders() {
 func (c *checker) checkImages() {
 	unused := c.state.images
 	for _, e := range c.state.events {
-		unused.Remove(imageKey(e.spec))
+		for _, key := range imageKeys(e.spec) {
+			unused.Remove(key)
+		}
 	}
 	c.require(unused.Len() == 0, RuleEvent, "%d images belong to no event of their organization", unused.Len())
 }

@@ -96,7 +96,7 @@ func (m *Machine) setSpec(e *event, spec *eventspec.Spec) {
 	if !slices.Equal(e.dayEnds, spec.DayEnds()) || !slices.EqualFunc(old.Tiers, spec.Tiers, sameDays) && len(e.dayEnds) > 0 {
 		e.Life.ScansUnderOtherDays = e.scans.Last()
 	}
-	m.removeUnusedImage(imageKey(old))
+	m.removeUnusedImages(old)
 	e.setRules()
 	m.changeTerms(e)
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))

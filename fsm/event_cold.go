@@ -226,5 +226,6 @@ func (date *coldDate) fields(c *wire.Codec) {
 	wire.Uint(c, 11, &date.problems.refundsDue)
 	wire.Uint(c, 12, &date.problems.openInvoices)
 	wire.Int(c, 13, &date.problems.invoicesDueMs)
+	wire.Text(c, 14, &date.ShowTitle)
 	c.Group(20, func() { date.attendees.fields(c) })
 }

@@ -12,20 +12,27 @@ import (
 
 func init() { handle((*Machine).putImage, nil) }
 
-// imageKey returns the key of the image that a spec names. The image may not have been uploaded.
-func imageKey(spec *eventspec.Spec) images.Key {
-	return images.Key{Organization: spec.Organization, Hash: spec.Details.Image.Hash}
+// imageKey returns the key of one of an event's images. The image may not have been uploaded.
+func imageKey(spec *eventspec.Spec, image eventspec.Image) images.Key {
+	return images.Key{Organization: spec.Organization, Hash: image.Hash}
 }
 
-// putImage stores an event's image. The image's hash must match the hash in the event's spec.
+// imageKeys returns the keys of the images that an event keeps. A date with its own image keeps its show's too, for the
+// show's page and for further dates.
+func imageKeys(spec *eventspec.Spec) []images.Key {
+	return []images.Key{imageKey(spec, spec.Details.Image), imageKey(spec, spec.Details.DateImage)}
+}
+
+// putImage stores an event's image. The image's hash must match one in the event's spec.
 func (m *Machine) putImage(c *command.PutImage) holdfast.Outcome {
 	e := m.event(c.Event)
-	switch {
-	case e == nil:
+	if e == nil {
 		return holdfast.EventUnknown
-	case e.spec.Details.Image.Hash != sha256.Sum256(c.Data):
+	}
+	switch key := imageKey(e.spec, eventspec.Image{Hash: sha256.Sum256(c.Data)}); {
+	case !slices.Contains(imageKeys(e.spec), key):
 		return holdfast.EventChanged
-	case m.Image(e.id) == nil && !m.hasRoomForImage():
+	case m.state.images.Get(key) == nil && !m.hasRoomForImage():
 		return holdfast.ImagesFull
 	}
 	m.state.images.Put(e.spec.Organization, c.Data)
@@ -45,17 +52,21 @@ func (m *Machine) hasRoomForImage() bool {
 func (m *Machine) imagesInUse() int {
 	inUse := map[images.Key]bool{}
 	for _, e := range m.state.events {
-		if key := imageKey(e.spec); !e.isFinished() && m.state.images.Get(key) != nil {
-			inUse[key] = true
+		for _, key := range imageKeys(e.spec) {
+			if !e.isFinished() && m.state.images.Get(key) != nil {
+				inUse[key] = true
+			}
 		}
 	}
 	return len(inUse)
 }
 
-// removeUnusedImage deletes an image unless an event still uses it.
-func (m *Machine) removeUnusedImage(key images.Key) {
-	if m.state.images.Get(key) != nil &&
-		!slices.ContainsFunc(m.state.events, func(e *event) bool { return imageKey(e.spec) == key }) {
-		m.state.images.Remove(key)
+// removeUnusedImages deletes those of a former description's images that no event uses any more.
+func (m *Machine) removeUnusedImages(former *eventspec.Spec) {
+	for _, key := range imageKeys(former) {
+		usesIt := func(e *event) bool { return slices.Contains(imageKeys(e.spec), key) }
+		if m.state.images.Get(key) != nil && !slices.ContainsFunc(m.state.events, usesIt) {
+			m.state.images.Remove(key)
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/images"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 func withImage(name string, data []byte) eventspec.Spec {
@@ -57,6 +58,27 @@ func TestEventsShareAnImage(t *testing.T) {
 				id, len(twin.Image(id)), len(want))
 		}
 	}
+}
+
+func TestADateKeepsItsOwnImageAndItsShows(t *testing.T) {
+	s := newShard(t)
+	at := command.Header{Event: 1}
+	wantImages := func(when, want string) {
+		t.Helper()
+		for _, m := range []*Machine{s.m, restored(t, snapshot(t, s.m))} {
+			ofShow := m.image(1, query.ImageRequest{OfShow: true})
+			equal(t, "the images "+when, fmt.Sprintf("%q %q %d", m.Image(1), ofShow, m.state.images.Len()), want)
+		}
+	}
+	spec := withImage("derby", []byte("crest"))
+	spec.Details.DateImage = withImage("", []byte("opponent")).Details.Image
+	s.must(holdfast.OK, &command.PutEvent{Header: at, Spec: spec})
+	s.must(holdfast.OK, &command.PutImage{Header: at, Data: []byte("crest")})
+	s.must(holdfast.OK, &command.PutImage{Header: at, Data: []byte("opponent")})
+	wantImages("with its own", `"opponent" "crest" 2`)
+
+	s.must(holdfast.OK, &command.PutEvent{Header: at, ExpectedVersion: 1, Spec: spec.WithShowTexts()})
+	wantImages("without its own", `"crest" "crest" 1`)
 }
 
 func TestOrganizationsShareNoImage(t *testing.T) {

@@ -472,8 +472,10 @@ func (s *state) takeEvents(from *state, events ...*event) recordSlots {
 		for i, p := range e.Life.Postponements {
 			e.Life.Postponements[i].OrdersEnd = c.firstOrderFrom(p.OrdersEnd)
 		}
-		if image := from.images.Get(imageKey(e.spec)); image != nil {
-			s.images.Put(e.spec.Organization, image)
+		for _, key := range imageKeys(e.spec) {
+			if image := from.images.Get(key); image != nil {
+				s.images.Put(e.spec.Organization, image)
+			}
 		}
 	}
 	s.accessCodes.CopyEvents(&from.accessCodes, c.events)

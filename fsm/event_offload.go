@@ -415,9 +415,11 @@ func (m *Machine) PublicPart() (part *Machine, sizeBytes int) {
 		part.state.events = append(part.state.events, &date)
 
 		sizeBytes += dateBytes + unitBytes*e.units.Len() + len(e.spec.Append(nil))
-		if key := imageKey(e.spec); !counted[key] {
-			counted[key] = true
-			sizeBytes += len(m.Image(e.id))
+		for _, key := range imageKeys(e.spec) {
+			if !counted[key] {
+				counted[key] = true
+				sizeBytes += len(m.state.images.Get(key))
+			}
 		}
 	}
 	return part, sizeBytes

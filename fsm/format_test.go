@@ -32,6 +32,7 @@ var withoutLaterFields = strings.NewReplacer(
 	" Payment:0 IsSurplus:false", "", " Vouchers:[]", "", " ChoiceUntil:"+time.Time{}.String(), "",
 	" Card:"+fmt.Sprint(holdfast.Trait{})+" Subject:", " Subject:",
 	" SurplusMinor:0 IsReturnedRefund:false BankEntry:"+fmt.Sprint(holdfast.BankEntryID{})+" BookedOn:"+time.Time{}.String(), "",
+	" ShowTitle: DateText: DateImage:"+fmt.Sprintf("%+v", eventspec.Image{}), "",
 	" InvoiceYears:0", "", " EmailsAttendees:false", "",
 	" UnassignedMinor:0", "", " ReportFirst:false", "", " HasSiteBeacon:false", "", " NoBeacon:false", "",
 	" RenamedEntrances:[]", "", " HasBankTransfer:false OffersBankTransfer:false", "", " BankTransfer:false BankTransferDays:0", "")

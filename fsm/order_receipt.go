@@ -52,7 +52,7 @@ const (
 )
 
 func letterheadOf(spec *eventspec.Spec) letterhead {
-	l := letterhead{Seller: sellerOf(spec), Title: cmp.Or(spec.Title, spec.Name), StartsMs: spec.Details.Starts.UnixMs,
+	l := letterhead{Seller: sellerOf(spec), Title: spec.FullTitle(), StartsMs: spec.Details.Starts.UnixMs,
 		TimeZone: spec.TimeZone.Name, Test: spec.PaymentRules.Mode == holdfast.ModeTest,
 		FeeName: spec.PaymentRules.FeeName}
 	for _, t := range spec.Tiers {

@@ -33,8 +33,8 @@ func (sv *StateView) Answer(c *query.Call, send func(any) error) error {
 
 // machineAnswers run under the shard's lock, so they must be quick.
 var machineAnswers = query.Table(
-	query.Answer(query.Image, func(m *Machine, c *query.Call, _ query.None) ([]byte, error) {
-		if data := m.Image(c.Event); data != nil {
+	query.Answer(query.Image, func(m *Machine, c *query.Call, q query.ImageRequest) ([]byte, error) {
+		if data := m.image(c.Event, q); data != nil {
 			return data, nil
 		}
 		return nil, &holdfast.Error{Kind: holdfast.NotFound, Message: "the event has no image"}

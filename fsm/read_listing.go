@@ -11,7 +11,7 @@ import (
 
 // Listing is what lists show of an event. The fields are those of holdfast.EventSummary.
 type Listing struct {
-	Title               string
+	Title, ShowTitle    string
 	Published, Finished bool
 	StartsMs, EndsMs    int64
 	TimeZone, Venue     string
@@ -32,6 +32,7 @@ func (m *Machine) Listing(id holdfast.EventID) (Listing, bool) {
 func (e *event) listing() Listing {
 	return Listing{
 		Title:      e.spec.Title,
+		ShowTitle:  e.spec.Details.ShowTitle,
 		Published:  e.isPublished(),
 		Finished:   e.isFinished(),
 		StartsMs:   e.spec.Details.Starts.UnixMs,

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file has the read-only queries of a machine's state. Callers may keep the results, but must not modify
@@ -30,11 +31,17 @@ type Stats struct {
 func (m *Machine) Index() uint64 { return m.state.index }
 
 // Image returns the content of an event's image; nil if none is stored. The caller must not modify it.
-func (m *Machine) Image(id holdfast.EventID) []byte {
-	if e := m.event(id); e != nil {
-		return m.state.images.Get(imageKey(e.spec))
+func (m *Machine) Image(id holdfast.EventID) []byte { return m.image(id, query.ImageRequest{}) }
+
+func (m *Machine) image(id holdfast.EventID, q query.ImageRequest) []byte {
+	e := m.event(id)
+	switch {
+	case e == nil:
+		return nil
+	case q.OfShow:
+		return m.state.images.Get(imageKey(e.spec, e.spec.Details.Image))
 	}
-	return nil
+	return m.state.images.Get(imageKey(e.spec, e.spec.Details.Poster()))
 }
 
 // Clock returns the hold clock.

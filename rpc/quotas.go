@@ -403,10 +403,12 @@ func (h *holdings) used(counts func(*heldEvent) bool) holdfast.Quotas {
 			seats += spec.Units()
 			bytes += len(spec.Append(nil))
 			images[spec.Details.Image.Hash] = true
+			images[spec.Details.DateImage.Hash] = true
 			used.SeatingPlanParts = max(used.SeatingPlanParts, int64(spec.Parts()))
 		}
 		if len(e.proposed) == 0 { // otherwise a new image replaces this one
 			images[e.current.Details.Image.Hash] = true
+			images[e.current.Details.DateImage.Hash] = true
 		}
 		used.Events++
 		used.SeatingPlanParts = max(used.SeatingPlanParts, int64(e.current.Parts()))

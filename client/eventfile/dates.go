@@ -30,6 +30,12 @@ type Date struct {
 	// Identifies this date in URLs and commands. Without it, a date that exists is recognized by its start, and a new
 	// one is named after the show, its start and any city of its own. So write it to change the start.
 	Name string `yaml:"name,omitempty" example:"hamlet-premiere"`
+	// What buyers read first, such as the opponent. The show's title follows it.
+	Title string `yaml:"title,omitempty" example:"Opening night"`
+	// What buyers read about this date, before the show's description. Markdown.
+	Description string `yaml:"description,omitempty" example:"With a talk by the director."`
+	// Another image than the show's.
+	Image *Image `yaml:"image,omitempty" example:"premiere.jpg"`
 	// Another venue than the show's. Without `time_zone` or `plan`, it has the show's.
 	Venue Venue `yaml:"venue,omitempty"`
 	// One of the show's `price_classes`. The date's own prices replace those of its class.
@@ -191,7 +197,8 @@ func (f *reader) readDates(in *Event) {
 // readDate reads one date. listed has the plans that dates can name; it adds those that it reads from files.
 func (f *reader) readDate(event *Event, in *Date, listed map[string]eventspec.SeatingPlan, field string) eventspec.Date {
 	saved := f.fillSavedVenue(event.Organization, &in.Venue, field+".venue")
-	out := eventspec.Date{Name: in.Name}
+	out := eventspec.Date{Name: in.Name, Title: in.Title, Description: in.Description}
+	out.Image = f.readDateImage(in.Image, field+".image")
 	f.readLinked(&in.Venue, &out.Venue, field+".venue")
 	if out.Venue.Name == "" && out.Venue != (eventspec.Venue{}) {
 		f.addError(field+".venue.name", "a different venue needs a name")
@@ -316,6 +323,9 @@ func (f *File) Describe() Event {
 	for _, d := range f.Dates {
 		date := Date{Name: d.Name, Doors: formatTime(d.Doors), Starts: formatTime(d.Starts), Ends: formatTime(d.Ends),
 			Venue: Venue{TimeZone: d.TimeZone, Plan: d.Plan}}
+		date.Title = d.Title
+		date.Description = d.Description
+		date.Image = describeImage(d.Image)
 		formatLinked(&date.Venue, &d.Venue, f.Spec.Currency)
 		date.PriceClass = d.Class
 		formatOwnPrices(date.priceLists(), d.Prices, &f.Spec)

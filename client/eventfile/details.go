@@ -104,7 +104,7 @@ func (f *reader) readDetails(in *Event) {
 	}
 	if in.Image != nil {
 		var err error
-		if d.Image, err = f.readImage(in.Image); err != nil {
+		if d.Image, f.image, err = f.readImage(in.Image); err != nil {
 			f.addError("image", "%v", err)
 		}
 	}
@@ -128,32 +128,51 @@ func (f *reader) checkedZone(name, field string) string {
 
 const imageSideMax = 6000 // maximum width and height, in pixels
 
-// readImage returns the hash and size of the event's image. It decodes the whole image, to reject damaged files.
-func (f *reader) readImage(in *Image) (p eventspec.Image, err error) {
+// readDateImage reads a date's own image, if it has one. A file that several dates name is decoded once.
+func (f *reader) readDateImage(in *Image, field string) eventspec.Image {
+	if in == nil {
+		return eventspec.Image{}
+	}
+	if known, ok := f.dateImageOf[*in]; ok {
+		return known
+	}
+	p, data, err := f.readImage(in)
+	if err != nil {
+		f.addError(field, "%v", err)
+	}
+	f.dateImageOf[*in] = p
+	if data != nil {
+		f.dateImages = append(f.dateImages, data)
+	}
+	return p
+}
+
+// readImage returns the hash and size of an image, and the content if it is a file. It decodes the whole image, to reject
+// damaged files.
+func (f *reader) readImage(in *Image) (p eventspec.Image, data []byte, err error) {
 	if in.File == "" {
 		hash, err := hex.DecodeString(in.SHA256)
 		if err != nil || len(hash) != len(p.Hash) {
-			return p, fmt.Errorf("%q is not a SHA-256: 64 hex digits", in.SHA256)
+			return p, nil, fmt.Errorf("%q is not a SHA-256: 64 hex digits", in.SHA256)
 		}
-		return eventspec.Image{Hash: [32]byte(hash), Width: in.Width, Height: in.Height}, nil
+		return eventspec.Image{Hash: [32]byte(hash), Width: in.Width, Height: in.Height}, nil, nil
 	}
-	data, err := f.readReferencedFile(in.File, command.ImageBytesMax)
+	data, err = f.readReferencedFile(in.File, command.ImageBytesMax)
 	if err != nil {
-		return p, err
+		return p, nil, err
 	}
 	size, _, err := image.DecodeConfig(bytes.NewReader(data))
 	if err == nil && size.Width <= imageSideMax && size.Height <= imageSideMax {
 		_, _, err = image.Decode(bytes.NewReader(data))
 	}
 	if err != nil {
-		return p, fmt.Errorf("%s is not a JPEG, PNG or WebP image, or it is damaged: %w", in.File, err)
+		return p, nil, fmt.Errorf("%s is not a JPEG, PNG or WebP image, or it is damaged: %w", in.File, err)
 	}
 	if size.Width > imageSideMax || size.Height > imageSideMax {
-		return p, fmt.Errorf("%s has %d × %d pixels, at most %d on each side",
+		return p, nil, fmt.Errorf("%s has %d × %d pixels, at most %d on each side",
 			in.File, size.Width, size.Height, imageSideMax)
 	}
-	f.image = data
-	return eventspec.Image{Hash: sha256.Sum256(data), Width: uint16(size.Width), Height: uint16(size.Height)}, nil
+	return eventspec.Image{Hash: sha256.Sum256(data), Width: uint16(size.Width), Height: uint16(size.Height)}, data, nil
 }
 
 // readReferencedFile reads a file that the event file refers to, such as an image. name is relative to the event
@@ -175,7 +194,14 @@ func (f *reader) readReferencedFile(name string, bytesMax int64) ([]byte, error)
 
 func formatDetails(out *Event, s *eventspec.Spec) {
 	out.Venue.TimeZone = s.TimeZone.Name
-	if p := s.Details.Image; p != (eventspec.Image{}) {
-		out.Image = &Image{SHA256: hex.EncodeToString(p.Hash[:]), Width: p.Width, Height: p.Height}
+	out.Description = s.Details.About()
+	out.Image = describeImage(s.Details.Poster())
+}
+
+// describeImage returns nil for no image.
+func describeImage(p eventspec.Image) *Image {
+	if p == (eventspec.Image{}) {
+		return nil
 	}
+	return &Image{SHA256: hex.EncodeToString(p.Hash[:]), Width: p.Width, Height: p.Height}
 }

@@ -3,9 +3,11 @@ package eventfile
 import (
 	"bytes"
 	"crypto/sha256"
+	"fmt"
 	"image"
 	"image/png"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -59,6 +61,36 @@ func TestDetailsAreReadAndWritten(t *testing.T) {
 		t.Errorf("got  %+v\nwant %+v", file.Spec.Details, want)
 	}
 	roundTrip(t, file.Spec)
+}
+
+func TestADateHasItsOwnTitleTextAndImage(t *testing.T) {
+	own := grayPNG(t, 32, 18)
+	folder := fstest.MapFS{"show.png": {Data: grayPNG(t, 16, 9)}, "gala.png": {Data: own}}
+	text := showFile + `  - {starts: 2027-04-01 20:00, title: Gala, description: With a talk., image: gala.png}
+  - {starts: 2027-04-02 20:00, title: Hamlet, image: gala.png}
+description: The play.
+image: show.png
+`
+	file, err := ParseIn(folder, "show", []byte(text))
+	must(t, err)
+	if len(file.DateImages) != 1 || !bytes.Equal(file.DateImages[0], own) {
+		t.Errorf("the file has %d images of dates, want the one that two of them name", len(file.DateImages))
+	}
+	again, err := file.Describe().Build()
+	must(t, err)
+	var got []string
+	for _, e := range again.Events()[4:] {
+		got = append(got, fmt.Sprintf("%s %q %d", e.FullTitle(), e.Details.About(), e.Details.Poster().Width))
+	}
+	want := []string{`Hamlet "The play." 16`, `Gala · Hamlet "With a talk.\n\nThe play." 32`, `Hamlet "The play." 32`}
+	if !slices.Equal(got, want) {
+		t.Errorf("the dates are %q, want %q", got, want)
+	}
+
+	_, err = ParseIn(folder, "show", []byte(strings.Replace(text, "Gala", strings.Repeat("a", eventspec.TitleMax+1), 1)))
+	if errs := Errors(err); len(errs) != 1 || errs[0].Field != "dates[5].title" {
+		t.Errorf("a title that is too long: %v", err)
+	}
 }
 
 func TestErrorsOfDetailsNameLineAndField(t *testing.T) {

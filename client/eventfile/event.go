@@ -22,6 +22,8 @@ type Event struct {
 	// An organization's events with the same show are its dates. Write it only for a date that has a file of its own,
 	// such as one with its own on-sale. Without it, the show is `name`. It cannot be changed.
 	Show string `yaml:"show,omitempty" example:"hamlet"`
+	// Title of the show, which buyers read after `title`. Like `show`, it is only for a date that has a file of its own.
+	ShowTitle string `yaml:"show_title,omitempty" example:"Shakespeare season"`
 	// What buyers read about the show. Markdown with paragraphs, headings, lists, emphasis and links; no images and
 	// no HTML.
 	Description string `yaml:"description,omitempty" example:"The *Danish* play."`
@@ -127,6 +129,7 @@ func (f *Event) links(spec any) []link {
 		{&f.Title, &s.Title},
 		{&f.Organization, &s.Organization},
 		{&f.Show, &s.Details.Show},
+		{&f.ShowTitle, &s.Details.ShowTitle},
 		{&f.Description, &s.Details.Description},
 		{&f.Venue, &s.Details.Venue},
 		{&f.Doors, &s.Details.Doors},

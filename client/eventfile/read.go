@@ -81,6 +81,9 @@ type reader struct {
 	image      []byte
 	errs       []*FieldError
 
+	dateImages  [][]byte
+	dateImageOf map[Image]eventspec.Image
+
 	savedVenues          map[[2]string]savedVenue // by slug and plan
 	usesSavedVenues      bool
 	planUnits, planParts int // of the dates' plans together
@@ -106,6 +109,8 @@ type File struct {
 	Image []byte                  // nil if there is no image, or the file refers to it only by hash
 	// Classes are the price classes of a show.
 	Classes []eventspec.PriceClass
+	// DateImages has the contents of the dates' own images that the file refers to by a file's name.
+	DateImages [][]byte
 	// SkipDefaults names the parts that FillDefaults leaves empty.
 	SkipDefaults []string
 	// UsesSavedVenues is true if a venue was copied from a saved one while the file was read.
@@ -199,7 +204,8 @@ func (e Event) BuildIn(folder fs.FS) (File, error) {
 
 // readFile checks and converts a YAML document. name is empty if the document comes from no file.
 func readFile(sources Sources, name string, root *yaml.Node) (File, error) {
-	f := &reader{name: name, sources: sources, root: root, fileFields: map[string]string{}, savedVenues: map[[2]string]savedVenue{}}
+	f := &reader{name: name, sources: sources, root: root, fileFields: map[string]string{}, savedVenues: map[[2]string]savedVenue{},
+		dateImageOf: map[Image]eventspec.Image{}}
 	f.checkSchema(schemaURL)
 	if len(f.errs) == 0 {
 		var in Event
@@ -218,7 +224,7 @@ func readFile(sources Sources, name string, root *yaml.Node) (File, error) {
 		return File{}, invalidFile(f.errors())
 	}
 	return File{Spec: f.spec, Dates: f.show.Dates, Plans: f.show.Plans, Image: f.image, SkipDefaults: f.skipDefaults,
-		Classes: f.show.Classes, UsesSavedVenues: f.usesSavedVenues}, nil
+		Classes: f.show.Classes, DateImages: f.dateImages, UsesSavedVenues: f.usesSavedVenues}, nil
 }
 
 func invalidFile(err error) error {

@@ -30,6 +30,10 @@ type Date struct {
 	// OnSale is when the date's first phase for everyone opens. It is a fixed time.
 	OnSale    LocalTime `cbor:"11,keyasint,omitzero"`
 	DoorStaff []string  `cbor:"12,keyasint,omitempty"` // replaces Spec.DoorStaff
+	// Title names the date, such as by its opponent. The show's title then becomes Details.ShowTitle.
+	Title       string `cbor:"13,keyasint,omitzero"`
+	Image       Image  `cbor:"14,keyasint,omitzero"` // becomes Details.DateImage
+	Description string `cbor:"15,keyasint,omitzero"` // becomes Details.DateText
 }
 
 // Overrides returns the date without its name and its times.

@@ -1,6 +1,7 @@
 package eventspec
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"unicode/utf8"
@@ -21,6 +22,10 @@ type Details struct {
 	Ends       LocalTime `cbor:"7,keyasint,omitzero"`
 	Performers []string  `cbor:"8,keyasint,omitempty"`
 	Contact    Contact   `cbor:"9,keyasint,omitzero"` // the organizer's contact details
+	// ShowTitle is set if Spec.Title is the date's own.
+	ShowTitle string `cbor:"10,keyasint,omitzero"`
+	DateText  string `cbor:"11,keyasint,omitzero"` // Markdown; see About
+	DateImage Image  `cbor:"12,keyasint,omitzero"` // see Poster
 }
 
 // Image identifies the event's image. The image data is stored separately, to keep the spec small.
@@ -110,10 +115,10 @@ func (d *Details) validate() error {
 			return err
 		}
 	}
-	if n := utf8.RuneCountInString(d.Description); n > DescriptionMax {
+	if n := utf8.RuneCountInString(d.About()); n > DescriptionMax {
 		return invalid("description", "%d characters, at most %d", n, DescriptionMax)
 	}
-	if !printable(strings.ReplaceAll(d.Description, "\n", "")) {
+	if !printable(strings.ReplaceAll(d.About(), "\n", "")) {
 		return invalid("description", "it has control characters, or is not UTF-8")
 	}
 	if len(d.Performers) > PerformersMax {
@@ -132,7 +137,11 @@ func (d *Details) validate() error {
 		(strings.Count(mail, "@") != 1 || strings.ContainsAny(mail, " <>,;\"'&?")) {
 		return invalid("contact.email", "%q is not an email address", mail)
 	}
-	if p := d.Image; (p.Hash == [32]byte{}) != (p.Width == 0) || (p.Width == 0) != (p.Height == 0) {
+	return cmp.Or(validLine("show_title", d.ShowTitle, TitleMax), d.Image.validate(), d.DateImage.validate())
+}
+
+func (p Image) validate() error {
+	if (p.Hash == [32]byte{}) != (p.Width == 0) || (p.Width == 0) != (p.Height == 0) {
 		return invalid("image", "%d × %d pixels", p.Width, p.Height)
 	}
 	return nil

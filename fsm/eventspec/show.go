@@ -86,6 +86,7 @@ func (s *Show) Event(d *Date) Spec {
 	if len(d.DoorStaff) > 0 {
 		e.DoorStaff = d.DoorStaff
 	}
+	e = e.withTextsOf(d)
 	e.Name = d.Name
 	e.Details.Show = s.Spec.ShowName()
 	e.Details.Doors = d.Doors

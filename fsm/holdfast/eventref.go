@@ -18,6 +18,8 @@ type EventRef struct {
 type EventSummary struct {
 	EventRef
 	Title string
+	// ShowTitle is the title of its show, if Title is the date's own.
+	ShowTitle string `cbor:",omitzero"`
 	// Show is the name of its show, or its own name: see eventspec.Spec.ShowKey.
 	Show, Organization string `cbor:",omitzero"`
 	Published          bool   // false for drafts, which visitors cannot see

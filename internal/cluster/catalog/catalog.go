@@ -106,6 +106,7 @@ func (c *Catalog) readDirectory(m *directory.Machine, changed map[holdfast.Event
 		e.firstSpecBytes = a.FirstSpecBytes
 		if c.byID(id) == nil && a.FirstSpec != nil {
 			e.Title = a.FirstSpec.Title
+			e.ShowTitle = a.FirstSpec.Details.ShowTitle
 			e.setSpec(a.FirstSpec)
 		}
 		changed[id] = e
@@ -145,6 +146,7 @@ func (c *Catalog) readShard(shard holdfast.ShardID, m *fsm.Machine, changed map[
 
 func (e *Event) setListing(l fsm.Listing) {
 	e.Title = l.Title
+	e.ShowTitle = l.ShowTitle
 	e.Published = l.Published && e.Organization != eventspec.RehearsalOrganization // no list shows such a copy to visitors
 	e.Finished = l.Finished
 	e.StartsMs = l.StartsMs
@@ -191,7 +193,7 @@ func (c *Catalog) replace(changed map[holdfast.EventID]*Event) {
 		if missing := int(id) - len(c.events); missing > 0 {
 			c.events = append(c.events, make([]*Event, missing)...) // ids have no gaps, so changed has the others too
 		}
-		e.searchText = strings.ToLower(e.Title + " " + e.Name + " " + e.Venue)
+		e.searchText = strings.ToLower(eventspec.JoinTitles(e.Title, e.ShowTitle) + " " + e.Name + " " + e.Venue)
 		old := c.events[id-1]
 		c.events[id-1] = e
 		if old == nil || old.EventSummary != e.EventSummary || old.Deleted != e.Deleted {

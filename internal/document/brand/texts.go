@@ -30,7 +30,7 @@ func EventTexts(s *eventspec.Spec) []Text {
 	d := &s.Details
 	all := []Text{{"Title", &s.Title}, {"Description", &d.Description}, {"Venue", &d.Venue.Name},
 		{"City", &d.Venue.City}, {"Address", &d.Venue.Address}, {"Contact", &d.Contact.Name}, {"Fee", &s.PaymentRules.FeeName},
-		{"Purpose of donations", &s.PaymentRules.Donations.Purpose}}
+		{"Purpose of donations", &s.PaymentRules.Donations.Purpose}, {"Title", &d.ShowTitle}, {"Description", &d.DateText}}
 	addAll(&all, "Performer", &d.Performers, func(name *string) *string { return name })
 	addAll(&all, "Price category", &s.Tiers, func(t *eventspec.Tier) *string { return &t.Name })
 	for i := range s.Tiers {
@@ -56,6 +56,7 @@ const useAnswer = "Answer"
 func (b *Brand) PrintedTexts(spec *eventspec.Spec) []string {
 	printed := *spec
 	printed.Details.Description = ""
+	printed.Details.DateText = ""
 	printed.Phases = nil
 	printed.Shapes = nil
 	printed.Prices.Steps = nil

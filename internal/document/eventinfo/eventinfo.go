@@ -4,6 +4,7 @@ package eventinfo
 
 import (
 	"cmp"
+	"encoding/hex"
 	"fmt"
 	"strings"
 	"time"
@@ -117,5 +118,8 @@ func Deadline(at time.Time, spec *eventspec.Spec, l *locale.Locale) string {
 // ImagePath returns the URL path of an event's image. It includes the image's hash, so browsers can cache it
 // forever.
 func ImagePath(spec *eventspec.Spec) string {
-	return fmt.Sprintf("/e/%s/image?v=%x", spec.Name, spec.Details.Image.Hash[:12])
+	return fmt.Sprintf("/e/%s/image?v=%s", spec.Name, ImageVersion(spec.Details.Poster()))
 }
+
+// ImageVersion returns the parameter v of an image's path.
+func ImageVersion(image eventspec.Image) string { return hex.EncodeToString(image.Hash[:12]) }

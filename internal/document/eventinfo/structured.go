@@ -56,8 +56,8 @@ func StructuredData(spec *eventspec.Spec, url, image string, offers []Offer) map
 	if image != "" {
 		event["image"] = []string{image}
 	}
-	if d.Description != "" {
-		event["description"] = PlainText(d.Description)
+	if about := d.About(); about != "" {
+		event["description"] = PlainText(about)
 	}
 	var performers []any
 	for _, name := range d.Performers {

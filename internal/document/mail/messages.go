@@ -429,11 +429,11 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	isNew := reason == holdfast.NotificationPaid || reason == holdfast.NotificationInvoiced ||
 		reason == holdfast.NotificationTicketReceived
 	if isNew {
-		v.About = strings.TrimSpace(d.Description)
-		v.AboutHTML = eventinfo.HTML(d.Description)
+		v.About = strings.TrimSpace(d.About())
+		v.AboutHTML = eventinfo.HTML(d.About())
 		v.Note = data.brand.Look(tr).OrderNote
 	}
-	if d.Image.Width > 0 && site != "" &&
+	if d.Poster().Width > 0 && site != "" &&
 		(slices.Contains(reasonsWithTickets, reason) || !data.offerEnds.IsZero() ||
 			reason == holdfast.NotificationTransferStarted) { // bad news has no image
 		v.Image = site + eventinfo.ImagePath(data.Spec)

@@ -52,7 +52,7 @@ func (p *Printer) logo(b *brand.Brand) *pdf.Image {
 
 // banner returns the middle of the event's image in the shape of a ticket's head, or nil.
 func (p *Printer) banner(set Set) *pdf.Image {
-	described := set.Spec.Details.Image
+	described := set.Spec.Details.Poster()
 	if set.Image == nil || described.Width == 0 {
 		return nil
 	}

@@ -20,7 +20,7 @@ func (d *Dashboard) copyPage(req *request) error {
 	form := &settingsForm{Inputs: []*settingsInput{
 		{Name: "weeks", Label: "Number of weeks to add", Control: "numeric"},
 		{Name: "until", Label: "Or repeat weekly until", Control: "date"},
-		{Name: "title", Label: "Title", Value: spec.Title},
+		{Name: "title", Label: "Title", Value: spec.ShowTitle()},
 		{Name: "starts", Label: "First date", Control: "datetime-local"},
 		{Name: "name", Label: "URL slug",
 			Hint: "Leave blank to generate it from the title and the date. It cannot be changed later."},

@@ -122,6 +122,7 @@ func (f *Form) parse(written object) (eventfile.File, error) {
 		return file, nil
 	}
 	checked.Image = file.Image
+	checked.DateImages = file.DateImages
 	return checked, err
 }
 

@@ -82,6 +82,7 @@ var otherSettings = map[string]field{
 	"name":                  {label: "URL slug"},
 	"organization":          {label: "Organization"},
 	"show":                  {label: "Show"},
+	"show_title":            {label: "Title of the show"},
 	"vouchers.enabled":      {label: "Sells gift vouchers"},
 	"vouchers.valid_months": {label: "Months for which a voucher is valid"},
 	"description_file":      {label: "Description"},

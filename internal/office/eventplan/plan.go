@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // Make asks the cluster what Apply would do with this description. It changes nothing. It fails for an unknown
@@ -155,15 +156,15 @@ func Apply(ctx context.Context, c *client.Client, f eventfile.File, opts ...Opti
 	if err != nil {
 		return applied, err
 	}
-	return applied, putImage(ctx, c, applied.EventRef, f.Image)
+	return applied, putImage(ctx, c, applied.EventRef, query.ImageRequest{}, f.Image)
 }
 
 // putImage uploads an event's image, unless that is nil or the event has it.
-func putImage(ctx context.Context, c *client.Client, event holdfast.EventRef, data []byte) error {
+func putImage(ctx context.Context, c *client.Client, event holdfast.EventRef, which query.ImageRequest, data []byte) error {
 	if data == nil {
 		return nil
 	}
-	_, err := c.Image(ctx, event)
+	_, err := conn.Ask(ctx, c, event, query.Image, which)
 	if errors.Is(err, holdfast.NotFound) {
 		err = conn.Of(c).Send(ctx, event, &command.PutImage{Data: data})
 	}

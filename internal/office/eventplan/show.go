@@ -4,6 +4,7 @@ package eventplan
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -117,10 +118,15 @@ func planEvent(ctx context.Context, c *client.Client, f eventfile.File) (FilePla
 	return FilePlan{File: f, Steps: []Step{{Plan: plan}}, Version: plan.Current.Version}, err
 }
 
-// ShowOfOne returns the show whose only date is an event that was described by itself. That date overrides nothing.
+// ShowOfOne returns the show whose only date is an event that was described by itself. That date overrides nothing but its
+// own title, text and image.
 func ShowOfOne(s *eventspec.Spec) eventspec.Show {
 	d := &s.Details
-	return eventspec.Show{Spec: s.AsDraft(), Dates: []eventspec.Date{{Name: s.Name, Doors: d.Doors, Starts: d.Starts, Ends: d.Ends}}}
+	date := eventspec.Date{Name: s.Name, Doors: d.Doors, Starts: d.Starts, Ends: d.Ends, Description: d.DateText, Image: d.DateImage}
+	if d.ShowTitle != "" {
+		date.Title = s.Title
+	}
+	return eventspec.Show{Spec: s.AsDraft().WithShowTexts(), Dates: []eventspec.Date{date}}
 }
 
 func hasDate(dates []eventspec.Date, name string) bool {
@@ -242,10 +248,8 @@ func (a *application) run(ctx context.Context, confirm bool) error {
 	if err := a.inheritCodes(ctx, &show); err != nil {
 		return err
 	}
-	if len(show.Dates) > 0 { // the dates share their shard, which stores each image once
-		if err := putImage(ctx, a.c, anyDate, a.plan.File.Image); err != nil {
-			return err
-		}
+	if err := a.putImages(ctx, &show); err != nil {
+		return err
 	}
 	for _, step := range a.plan.Steps {
 		if !step.Deletes() {
@@ -256,6 +260,22 @@ func (a *application) run(ctx context.Context, confirm bool) error {
 		}
 	}
 	return nil
+}
+
+// putImages uploads the file's images. The dates share their shard, which stores each image once.
+func (a *application) putImages(ctx context.Context, show *eventspec.Show) error {
+	if len(show.Dates) == 0 {
+		return nil
+	}
+	err := putImage(ctx, a.c, a.events[show.Dates[0].Name].EventRef, query.ImageRequest{OfShow: true}, a.plan.File.Image)
+	for _, data := range a.plan.File.DateImages {
+		hash := sha256.Sum256(data)
+		at := slices.IndexFunc(show.Dates, func(d eventspec.Date) bool { return d.Image.Hash == hash })
+		if at >= 0 && err == nil {
+			err = putImage(ctx, a.c, a.events[show.Dates[at].Name].EventRef, query.ImageRequest{}, data)
+		}
+	}
+	return err
 }
 
 // split divides a show among commands. The shard also counts the seats that this edit or an earlier one has removed,

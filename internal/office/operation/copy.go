@@ -32,7 +32,7 @@ func copyShow(c *Call, in *organizer.ShowCopy) (list organizer.DateList, _ error
 	if err != nil {
 		return list, err
 	}
-	original := &c.Event.Spec
+	original := new(c.Event.Spec.WithShowTexts())
 	if c.namesShow {
 		if original, err = c.sharedDescription(dates); err != nil {
 			return list, err
@@ -64,7 +64,7 @@ func copyShow(c *Call, in *organizer.ShowCopy) (list organizer.DateList, _ error
 
 // sharedDescription returns what a show's dates share, at the times of the last one. Without a record, it is that date.
 func (c *Call) sharedDescription(dates []view.Event) (*eventspec.Spec, error) {
-	last := &dates[len(dates)-1].Spec
+	last := new(dates[len(dates)-1].Spec.WithShowTexts())
 	record, err := eventplan.Record(c, c.Client, dates)
 	if record.Version == 0 {
 		return last, err
@@ -239,7 +239,7 @@ func (c *Call) imageOf(s *eventspec.Spec, dates []view.Event) ([]byte, error) {
 	if at < 0 || image == (eventspec.Image{}) {
 		return nil, nil
 	}
-	data, err := c.Client.Image(c, dates[at].EventRef)
+	data, err := conn.Ask(c, c.Client, dates[at].EventRef, query.Image, query.ImageRequest{OfShow: true})
 	if errors.Is(err, holdfast.NotFound) { // it was never uploaded
 		return nil, nil
 	}

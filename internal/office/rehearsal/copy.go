@@ -142,6 +142,8 @@ func datesToCopy(ctx context.Context, c *client.Client, original *view.Event) ([
 // must not name an image that its original lacks: it could get that of another organization's rehearsal.
 func createCopy(ctx context.Context, c *client.Client, original holdfast.EventRef, spec eventspec.Spec) (
 	holdfast.EventRef, error) {
+	spec.Details.Image = spec.Details.Poster()
+	spec.Details.DateImage = eventspec.Image{}
 	image, err := c.Image(ctx, original)
 	if errors.Is(err, holdfast.NotFound) {
 		spec.Details.Image = eventspec.Image{}

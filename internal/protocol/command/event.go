@@ -272,7 +272,8 @@ func (c *PutDeduction) Validate() error {
 		inRange("per_ticket", d.PerTicketMinor, 0, eventspec.PriceMinorMax))
 }
 
-// PutImage stores the image whose hash is in the event's Details.Image. An organization's events share one copy.
+// PutImage stores the image whose hash is in the event's Details.Image or Details.DateImage. An organization's events share
+// one copy.
 type PutImage struct {
 	Header `cbor:"-"`
 	// Data: the image file, 1 to ImageBytesMax bytes.

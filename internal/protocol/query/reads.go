@@ -31,7 +31,7 @@ var (
 	Event      = define[None, view.Event]("event", programs|office, 0) // it has the prices
 	Plan       = define[PlanRequest, view.Plan]("plan", role.Operator|role.Owner, Long)
 	Show       = define[None, view.Show]("show", trusted|role.Owner|role.Auditor, 0) // it has the hashes of codes
-	Image      = define[None, []byte]("image", anyone, 0)
+	Image      = define[ImageRequest, []byte]("image", anyone, 0)
 	Seats      = define[None, holdfast.SeatMap]("seats", programs|office, FromView)
 	Watch      = define[WatchRequest, holdfast.Changes]("watch", programs|office, Paged|Endless)
 	CashReport = define[CashReportRequest, view.CashReport]("cash_report", cashiers, FromView)

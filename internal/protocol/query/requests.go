@@ -16,6 +16,11 @@ import (
 // WatchRequest asks for an event's changes from a revision on. From 0 starts with the state of every seat.
 type WatchRequest struct{ From holdfast.Revision }
 
+// ImageRequest asks for an event's image.
+type ImageRequest struct {
+	OfShow bool `cbor:",omitzero"` // the show's, even if the date has its own
+}
+
 // PlanRequest asks what applying a description, as the organizer wrote it, would do to the event.
 type PlanRequest struct{ Spec eventspec.Spec }
 

@@ -102,6 +102,7 @@ func showOf(s eventspec.Spec) eventspec.Show {
 		Class: "Top", Prices: prices, Allocations: plan.Allocations,
 		Tax:    eventspec.DateTax{Tickets: rate, Fees: rate, AddOns: rate},
 		OnSale: eventspec.LocalTime{UnixMs: onSaleMs}, DoorStaff: []string{"steward@example.org"},
+		Title: "Opening night", Image: d.Image, Description: "With a talk.",
 	}}}
 }
 

@@ -233,7 +233,7 @@ func (r *reader) readWhereabouts(m *fsm.Machine, id holdfast.EventID) {
 func (r *reader) readEvent() {
 	none := query.None{}
 	ask(r, query.Show, none)
-	ask(r, query.Image, none)
+	ask(r, query.Image, query.ImageRequest{})
 	ask(r, query.Seats, none)
 	ask(r, query.Codes, query.Range{})
 	ask(r, query.CodePool, none)

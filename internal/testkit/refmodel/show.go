@@ -105,7 +105,8 @@ func (m *model) putShow(e *modelEvent, c *command.PutShow) holdfast.Outcome {
 	for i, put := range c.ForEachDate() {
 		date := m.events[put.Event]
 		d := c.Show.Dates[i]
-		overrides := &eventspec.Date{Venue: d.Venue, TimeZone: d.TimeZone, Class: d.Class, Prices: d.Prices, Tax: d.Tax, DoorStaff: d.DoorStaff}
+		overrides := &eventspec.Date{Venue: d.Venue, TimeZone: d.TimeZone, Class: d.Class, Prices: d.Prices, Tax: d.Tax, DoorStaff: d.DoorStaff,
+			Title: d.Title, Image: d.Image, Description: d.Description}
 		change, outcome := m.planUpdate(date, put)
 		same = same && change == nil && outcome == holdfast.OK && eventspec.Equal(date.overrides, overrides)
 		if refusal == holdfast.OK {

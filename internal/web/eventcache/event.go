@@ -31,6 +31,7 @@ type Event struct {
 	WaitEstimator queue.WaitEstimator
 	promises      queue.Promises // only those of a room are used: see Room
 	image         imageCache
+	showImage     imageCache
 
 	// These fields record the latencies of buyers' requests. The time for uploading a request is excluded: otherwise a
 	// visitor could upload slowly on purpose, so that the shop would look overloaded and admit fewer visitors.

@@ -6,6 +6,10 @@ import (
 	"sync"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // imageCache caches an event's image. Concurrent requests for an uncached image share one read from the cluster.
@@ -20,40 +24,57 @@ type imageCache struct {
 // Image returns the event's image data and its SHA-256, or an error of kind holdfast.NotFound if the event has no
 // image. While the image is being replaced, the hash may differ from the one in the event's description.
 func (e *Event) Image(ctx context.Context, c *client.Client) (data []byte, hash [32]byte, err error) {
-	e.image.mu.Lock()
-	defer e.image.mu.Unlock()
-	if e.image.data == nil || e.image.hash != e.Spec().Details.Image.Hash {
-		ctx, cancel := context.WithTimeout(ctx, readTimeout)
-		defer cancel()
-		if data, err = c.Image(ctx, e.Ref, client.AllowStale()); err != nil {
-			return nil, hash, err
-		}
-		e.image.hash = sha256.Sum256(data)
-		e.image.data = data
-		e.image.scaled = map[int][]byte{}
-	}
-	return e.image.data, e.image.hash, nil
+	return e.image.load(ctx, c, e.Ref, query.ImageRequest{}, e.Spec().Details.Poster())
 }
 
-// ScaledImage returns a copy of the image with this hash, which Image has returned. The first caller for a width makes
-// the copy with scale. Others do not wait for it, since they would occupy the frontend in a rush: they get nil. If scale
-// returns nil, the next caller tries again. Callers must use only a few widths.
+// ShowImage is Image for the image of the show, if the date has its own.
+func (e *Event) ShowImage(ctx context.Context, c *client.Client) (data []byte, hash [32]byte, err error) {
+	return e.showImage.load(ctx, c, e.Ref, query.ImageRequest{OfShow: true}, e.Spec().Details.Image)
+}
+
+func (cache *imageCache) load(ctx context.Context, c *client.Client, event holdfast.EventRef, which query.ImageRequest,
+	described eventspec.Image) (data []byte, hash [32]byte, err error) {
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
+	if cache.data == nil || cache.hash != described.Hash {
+		ctx, cancel := context.WithTimeout(ctx, readTimeout)
+		defer cancel()
+		if data, err = conn.Ask(ctx, c, event, query.Image, which, conn.AllowStale()); err != nil {
+			return nil, hash, err
+		}
+		cache.hash = sha256.Sum256(data)
+		cache.data = data
+		cache.scaled = map[int][]byte{}
+	}
+	return cache.data, cache.hash, nil
+}
+
+// ScaledImage returns a copy of the image with this hash, which Image or ShowImage has returned. The first caller for a
+// width makes the copy with scale. Others do not wait for it, since they would occupy the frontend in a rush: they get nil.
+// If scale returns nil, the next caller tries again. Callers must use only a few widths.
 func (e *Event) ScaledImage(hash [32]byte, width int, scale func() []byte) (data []byte) {
-	e.image.mu.Lock()
-	if e.image.hash != hash {
-		e.image.mu.Unlock()
+	if details := &e.Spec().Details; hash == details.Image.Hash && hash != details.Poster().Hash {
+		return e.showImage.scaledCopy(hash, width, scale)
+	}
+	return e.image.scaledCopy(hash, width, scale)
+}
+
+func (cache *imageCache) scaledCopy(hash [32]byte, width int, scale func() []byte) (data []byte) {
+	cache.mu.Lock()
+	if cache.hash != hash {
+		cache.mu.Unlock()
 		return nil
 	}
-	copies := e.image.scaled // a new image gets a new map
+	copies := cache.scaled // a new image gets a new map
 	data, isBegun := copies[width]
 	copies[width] = data
-	e.image.mu.Unlock()
+	cache.mu.Unlock()
 	if isBegun {
 		return data
 	}
 	defer func() {
-		e.image.mu.Lock()
-		defer e.image.mu.Unlock()
+		cache.mu.Lock()
+		defer cache.mu.Unlock()
 		copies[width] = data
 		if data == nil {
 			delete(copies, width)

@@ -4,7 +4,7 @@ import "testing"
 
 func TestImageIsScaledOnceAndNobodyWaits(t *testing.T) {
 	e := &Event{image: imageCache{scaled: map[int][]byte{}}}
-	get := func(scale func() []byte) string { return string(e.ScaledImage(e.image.hash, 400, scale)) }
+	get := func(scale func() []byte) string { return string(e.image.scaledCopy(e.image.hash, 400, scale)) }
 	again := func() []byte {
 		t.Error("the image is scaled a second time")
 		return nil
@@ -19,7 +19,7 @@ func TestImageIsScaledOnceAndNobodyWaits(t *testing.T) {
 	if later := get(again); first != "small" || later != "small" {
 		t.Errorf("got %q and then %q, want the copy", first, later)
 	}
-	if got := e.ScaledImage([32]byte{1}, 400, again); got != nil {
+	if got := e.image.scaledCopy([32]byte{1}, 400, again); got != nil {
 		t.Errorf("got %q for another image", got)
 	}
 }

@@ -115,6 +115,7 @@ func viewOfDates(room *Event, dates []*Event, now time.Time) View {
 	v.Geometry = &geometry
 	event.EventRef = room.Ref
 	event.FullPrices = slices.Clone(event.FullPrices)
+	event.Spec = event.Spec.WithShowTexts()
 	event.Spec.Name = room.Ref.Name
 	event.Spec.Postponed = eventspec.Postponement{}
 	event.Spec.Details.Image = room.Spec().Details.Image

@@ -57,7 +57,7 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 		Venue: eventinfo.CityAndVenue(spec),
 		Zone:  timezone.In(0, spec.TimeZone.Name).Location(),
 	}
-	if text := spec.Details.Description; text != "" {
+	if text := spec.Details.About(); text != "" {
 		head.About = func() template.HTML { return eventinfo.HTML(text) }
 	}
 	head.Performers = spec.Details.Performers
@@ -68,7 +68,7 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 	head.Vouchers = spec.Vouchers.Enabled
 	head.Cancelled = spec.Status == eventspec.StatusCancelled
 	head.PostponedFrom = eventinfo.Date(spec.Postponed.FromMs, spec, p.Locale)
-	if image := spec.Details.Image; image.Width > 0 {
+	if image := spec.Details.Poster(); image.Width > 0 {
 		head.Image = &page.Image{
 			URL:    eventinfo.ImagePath(spec),
 			Width:  int(image.Width),

@@ -96,7 +96,7 @@ func newDetailsResponse(spec *eventspec.Spec) *DetailsResponse {
 	}
 	out := &DetailsResponse{
 		Show:        d.Show,
-		Description: d.Description,
+		Description: d.About(),
 		Venue:       d.Venue.Name,
 		City:        d.Venue.City,
 		Address:     d.Venue.Address,
@@ -106,7 +106,7 @@ func newDetailsResponse(spec *eventspec.Spec) *DetailsResponse {
 		EndsAt:      at(d.Ends),
 		Performers:  d.Performers,
 	}
-	if d.Image.Width > 0 {
+	if d.Poster().Width > 0 {
 		out.Image = eventinfo.ImagePath(spec)
 	}
 	return out

@@ -162,7 +162,7 @@ func (s *Service) structuredData(p *server.PageRequest, v *page.EventView) map[s
 	spec := &p.View.Event.Spec
 	site := s.cfg.PublicURL
 	image := ""
-	if spec.Details.Image.Width > 0 {
+	if spec.Details.Poster().Width > 0 {
 		image = site + eventinfo.ImagePath(spec)
 	}
 	return eventinfo.StructuredData(spec, site+"/e/"+url.PathEscape(spec.Name), image, publicOffers(v, p.Now()))

@@ -17,9 +17,15 @@ import (
 )
 
 // imageFile serves an event's image, or the copy whose width is in the parameter w. Without such a copy it serves the
-// original, which caches may then not store.
+// original, which caches may then not store. The parameter v tells the image of a show from that of its date.
 func (s *Service) imageFile(r *server.Request) error {
-	image, hash, err := r.Event.Image(r.Context(), s.cfg.Client)
+	spec := r.Event.Spec()
+	load := r.Event.Image
+	if details := &spec.Details; details.Poster() != details.Image && r.FormValue("v") == eventinfo.ImageVersion(details.Image) {
+		spec = new(spec.WithShowTexts())
+		load = r.Event.ShowImage
+	}
+	image, hash, err := load(r.Context(), s.cfg.Client)
 	if err != nil {
 		return err
 	}
@@ -27,7 +33,6 @@ func (s *Service) imageFile(r *server.Request) error {
 	if !strings.HasPrefix(http.DetectContentType(image), "image/") {
 		return apierror.NotFound("image")
 	}
-	spec := r.Event.Spec()
 	permanentURL := eventinfo.ImagePath(spec)
 	if width, _ := strconv.Atoi(r.FormValue("w")); slices.Contains(page.ImageWidths, width) {
 		scaled := r.Event.ScaledImage(hash, width, func() []byte { return scaleInTurn(r, image, width) })
@@ -36,7 +41,7 @@ func (s *Service) imageFile(r *server.Request) error {
 			permanentURL += fmt.Sprint("&w=", width)
 		}
 	}
-	if hash == spec.Details.Image.Hash && r.RequestURI == permanentURL {
+	if hash == spec.Details.Poster().Hash && r.RequestURI == permanentURL {
 		httpcache.Share(r.Writer.Header(), httpcache.Forever)
 	}
 	return r.Bytes(http.StatusOK, http.DetectContentType(image), image)
