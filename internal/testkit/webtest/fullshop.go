@@ -163,9 +163,11 @@ func NewFullShop(t *testing.T, file string) *FullShop {
 	g := NewEmptyCluster(t, testcluster.Config{})
 	ctx := t.Context()
 	s := &FullShop{T: t, Bank: NewBank(g), Vault: person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.Client))}
-	s.Staff = operation.New(operation.Config{DataClient: g.Client, Vault: s.Vault, NoRateLimit: true,
+	office := operation.New(operation.Config{DataClient: g.Client, Vault: s.Vault, NoRateLimit: true,
 		PaymentLinkPath: Secrets.PaymentLinkPath,
-		Signer:          func(ctx context.Context) (*ticketcode.Signer, error) { return Secrets.TicketSigner(ctx, g.Client) }}).AsOperator("acme")
+		Signer:          func(ctx context.Context) (*ticketcode.Signer, error) { return Secrets.TicketSigner(ctx, g.Client) }})
+	t.Cleanup(office.Close)
+	s.Staff = office.AsOperator("acme")
 	must(t, admin.Of(g.Client).PutOrganization(ctx, holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_sandbox"}}))
 	StaffCall(s, organizer.CreateEvent, organizer.EventFile{File: file})
 	for _, date := range StaffCall(s, organizer.ListDates, organizer.EventRef{Event: "first"}).Items {
