@@ -99,6 +99,8 @@ func (s *state) checkExchange(o *orderRecord, tickets ticketSet) holdfast.Outcom
 			return holdfast.TicketNotValid
 		case s.eventOf(o).wasUsed(t):
 			return holdfast.TicketUsed
+		case s.eventOf(o).units.IsInBox(t.Seat): // nobody could buy a seat that it leaves
+			return holdfast.ChangeNotAllowed
 		}
 	}
 	// The price of an imported ticket is with its seller, so it cannot pay for another.

@@ -56,7 +56,7 @@ func (s *state) addActionsToView(order orderSlot, details *orderDetails, v *hold
 		isExchangeable := isUsable && s.checkExchange(o, ticketAt(index)) == holdfast.OK
 		hasValidTicket = hasValidTicket || ticket.Valid() && !t.AddOn
 		allow(holdfast.MayTransfer, isUsable && e.spec.TransferRules().IsOpen(e.spec, s.wallMs))
-		allow(holdfast.MayResell, isUsable && s.mayResell(o, details, index, t))
+		allow(holdfast.MayResell, isUsable && s.mayResell(o, details, index, t) && !e.units.IsInBox(t.Seat))
 		allow(holdfast.MayWithdrawResale, details.ForResale.has(index) && !e.isCalledOff())
 		allow(holdfast.MayReturn, returnable.has(index) && !refundsWait)
 		allow(holdfast.MayExchange, isExchangeable && e.spec.Exchanges.IsOpen(e.spec, s.wallMs) &&

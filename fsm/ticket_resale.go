@@ -78,7 +78,7 @@ func (m *Machine) canBeSoldAgain(t *namedTicket) bool {
 		allocation = holdfast.Public
 	}
 	// An earlier return of the seat is still open if its guest had entered: see refundResales.
-	if m.resales[resaleSeat{t.e.index, seat}] != 0 || !t.e.spec.SellsToEveryone(allocation, m.state.wallMs) {
+	if m.resales[resaleSeat{t.e.index, seat}] != 0 || !t.e.spec.SellsToEveryone(allocation, m.state.wallMs) || units.IsInBox(seat) {
 		return false
 	}
 	if units.Access(seat) != eventspec.CompanionSeat || t.e.spec.Accessible.Allocation == holdfast.Public {

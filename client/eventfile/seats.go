@@ -38,6 +38,8 @@ type Section struct {
 	Radius float64 `yaml:"radius,omitempty" jsonschema:"minimum=0,maximum=1000000" example:"900"`
 	// Number of tickets for general admission, instead of `rows`.
 	Capacity uint32 `yaml:"capacity,omitempty" max:"UnitsPerEventMax" example:"3600"`
+	// Sells its seats only all together, as for a box or a table.
+	Whole bool `yaml:"whole,omitempty" example:"true"`
 }
 
 // Rows is the list of a section's rows in an event file. In YAML, a single string may stand for a one-element list.
@@ -118,6 +120,7 @@ func (f *reader) readSections(in []Section) {
 			Tier:     eventspec.TierOf(f.tierNamed(in[i].Tier, field+".tier")),
 			Capacity: in[i].Capacity,
 			ID:       in[i].ID,
+			Whole:    in[i].Whole,
 		}
 		if in[i].Names != "" && in[i].ID != "" {
 			f.addError(field+".id", "several sections cannot share an id: give the renamed one an entry of its own")
@@ -269,6 +272,7 @@ func formatSections(s *eventspec.Spec) (out []Section) {
 			Tier:     s.Tiers[sec.Tier.Index()].Name,
 			Rows:     formatRows(s, sec),
 			Capacity: sec.Capacity,
+			Whole:    sec.Whole,
 		})
 	}
 	return out

@@ -152,6 +152,8 @@ type Section struct {
 	FollowsDays bool `cbor:"5,keyasint,omitzero"`
 	// ID stays when the section is renamed. Empty means its name: see Spec.WithKeptIDs.
 	ID string `cbor:"6,keyasint,omitzero"`
+	// Whole makes a section with rows a box, whose seats are sold only all together.
+	Whole bool `cbor:"7,keyasint,omitzero"`
 }
 
 // General reports whether the section is general admission.
@@ -409,6 +411,9 @@ func (s *Spec) validateSections() error {
 		}
 		if sec.Capacity > holdfast.UnitsPerEventMax {
 			return invalid(field+".capacity", "%d, at most %d", sec.Capacity, holdfast.UnitsPerEventMax)
+		}
+		if err := sec.validateWhole(field); err != nil {
+			return err
 		}
 		labels := make(map[string]bool, len(sec.Rows))
 		for j := range sec.Rows {

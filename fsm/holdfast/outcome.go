@@ -240,6 +240,8 @@ const (
 	// SeatOrphaned: the selection would leave a single available seat between taken ones, although other seats are available
 	// that leave no such gap.
 	SeatOrphaned Outcome = 46
+	// BoxIsWhole: the selection has only some seats of a section that is sold only whole.
+	BoxIsWhole Outcome = 235
 
 	// PriceTypeLimit: the order would have more tickets of one price type, such as child tickets, than the event
 	// allows.
@@ -411,7 +413,7 @@ func Outcomes() []Outcome {
 		HoldAwaitsTransfer, BankTransferUnavailable, HoldNotExtendable, BuyerHasHold,
 		BuyerCoolingDown, BuyerOverLimit, BallotFull, SeatingPlanSealed, SearchDeferred, WaitlistNotNeeded, WaitlistFull,
 		SearchTooLong,
-		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, SeatOrphaned,
+		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, BoxIsWhole, SeatOrphaned,
 		AddOnUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit, TierLimit, PriceOutOfRange, NetworkAtLimit,
 		DonationNotAllowed, NoDonationToRefund,
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
@@ -607,6 +609,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	SearchDeferred: {"search_deferred",
 		"the shard is busy with other long searches for this organization; no seats were reserved: try again in a moment"},
 	WishUnmet: {"wish_unmet", "no available seats fit the wish; no seats were reserved: choose other seats"},
+	BoxIsWhole: {"box_is_whole", "this section is sold only whole; no seats were reserved: choose all of its seats"},
 	SeatOrphaned: {
 		"seat_orphaned",
 		"the choice would leave a single seat between taken ones; no seats were reserved: take the alternative or choose other seats",

@@ -96,6 +96,7 @@ const pinnedOutcomes = `
 44 not_enough
 45 sold_out
 193 wish_unmet
+235 box_is_whole
 46 seat_orphaned
 140 add_on_unavailable
 48 wheelchair_limit

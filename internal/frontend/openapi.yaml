@@ -869,6 +869,7 @@ components:
         name: {type: string}
         tier: {type: integer}
         general: {type: boolean, description: 'general admission: the section has no numbered seats'}
+        whole: {type: boolean, description: 'a box, whose seats are sold only all together'}
         available: {type: integer}
         total: {type: integer, description: 'omitted from an event whose stock is hidden, but not from its map'}
         rows:

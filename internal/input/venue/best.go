@@ -37,11 +37,22 @@ func SortByStage(spec *eventspec.Spec) bool {
 	return true
 }
 
-// Faults returns a sentence for each fault of a finished seating plan, whatever its source: seats on top of each other, and
-// best available seats that are much further from the stage than others.
+// Faults returns a sentence for each fault of a finished seating plan, whatever its source: seats on top of each other, a box
+// that no order has room for, and best available seats that are much further from the stage than others.
 func Faults(stored *eventspec.Spec) []string {
 	spec := stored.WithoutRemoved()
-	return slices.DeleteFunc([]string{eventfile.Overlaps(&spec), outOfOrder(&spec)}, func(text string) bool { return text == "" })
+	return slices.DeleteFunc([]string{eventfile.Overlaps(&spec), largeBox(&spec), outOfOrder(&spec)},
+		func(text string) bool { return text == "" })
+}
+
+func largeBox(spec *eventspec.Spec) string {
+	limit := int(spec.HoldRules.WithDefaults().SeatsPerHold)
+	for i := range spec.Sections {
+		if seats := spec.Sections[i].BoxSeats(); seats > limit {
+			return fmt.Sprintf("only the box office can sell %q: it has %d seats, and an order at most %d", spec.Sections[i].Name, seats, limit)
+		}
+	}
+	return ""
 }
 
 // outOfOrder finds a section that sells before one with the same price category which is less than half as far from the stage.

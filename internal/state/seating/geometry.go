@@ -32,6 +32,8 @@ type geometry struct {
 	days                eventspec.DayLimits
 	afterAisle          unitSet // seats with an aisle between them and the seat before
 	wheelchairs         unitSet // wheelchair spaces
+	// boxes has, by section, the units of each section that is sold only whole. It is nil if there is none.
+	boxes [][]holdfast.SeatIndex
 
 	// removedUnits counts the units that the organizer has removed (see removal.go), by section, tier and the spec's
 	// allocation. Only those fields are set in the map's keys. Removed general-admission tickets count as public.
@@ -176,6 +178,7 @@ func buildGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth, soldAs 
 		g.isGeneralAdmission = append(g.isGeneralAdmission, spec.Sections[i].General())
 	}
 	bySection := g.numberRows(spec)
+	g.findBoxes(spec)
 	allocation := g.assignAllocations(spec, bySection)
 	g.removedUnits = map[zone]int{}
 	for at, units := range spec.RemovedUnits() {

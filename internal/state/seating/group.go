@@ -120,7 +120,8 @@ func (inv *Inventory) rowsForGroup(req *Request, sel *command.SeatSelection) (ro
 	for i := 0; i < len(inv.geometry.rows) && steps < StepsMax; i++ {
 		r := &inv.geometry.rows[i]
 		steps++
-		if inv.geometry.isGeneralAdmission[r.section] || sel.Section != holdfast.AnySection && r.section != sel.Section {
+		if inv.geometry.isGeneralAdmission[r.section] || inv.geometry.isBox(r.section) ||
+			sel.Section != holdfast.AnySection && r.section != sel.Section {
 			continue
 		}
 		steps += int(r.count)

@@ -80,6 +80,9 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 			outcome = p.pickByQuantity(inv, req, sel)
 		}
 	}
+	if outcome == holdfast.OK && inv.geometry.boxes != nil && inv.splitsBox(p.Units) {
+		outcome = holdfast.BoxIsWhole
+	}
 	if outcome == holdfast.OK && leavesOrphan {
 		outcome = holdfast.SeatOrphaned
 	}
@@ -227,6 +230,12 @@ func (p *Picker) pickByQuantity(inv *Inventory, req *Request, sel *command.SeatS
 		return p.pickWish(inv, req, sel)
 	default:
 		p.Units = inv.pickBestOnSale(p.Units, req, sel)
+		if len(p.Units) == before {
+			var hasOtherSize bool
+			if p.Units, hasOtherSize = inv.pickBox(p.Units, req, sel); hasOtherSize && inv.hasOnlyBoxes(req, sel) {
+				return holdfast.BoxIsWhole
+			}
+		}
 	}
 	if len(p.Units)-before == int(sel.Count) {
 		return holdfast.OK
@@ -379,7 +388,8 @@ func (inv *Inventory) bestRow(
 				return 0, 0
 			}
 			if uint32(inv.available.zoneBounds[from]) <= bestOfEarlierSections || !zones[from].matches(sel) ||
-				req.SkippedTiers.Has(zones[from].tier) || req.onlyOnGeneralSale && !inv.isOnGeneralSale(&zones[from]) {
+				req.SkippedTiers.Has(zones[from].tier) || req.onlyOnGeneralSale && !inv.isOnGeneralSale(&zones[from]) ||
+				inv.geometry.isBox(section) {
 				continue
 			}
 			n, seg := inv.longestRunInZone(from, bestOfEarlierSections, maxLength)
@@ -487,7 +497,7 @@ func (p *Picker) sortSpecificSeats(req *Request) {
 func (p *Picker) suggestNear(inv *Inventory, req *Request, u holdfast.SeatIndex) {
 	g := inv.geometry
 	count := uint32(len(p.specificSeats))
-	if count > holdfast.UnitsPerHoldMax || inv.IsAddOn(u) {
+	if count > holdfast.UnitsPerHoldMax || inv.IsAddOn(u) || inv.IsInBox(u) {
 		return
 	}
 	r := g.rowOf(u)

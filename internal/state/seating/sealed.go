@@ -13,7 +13,7 @@ import (
 const sealedOwner = 1
 
 // Sealed returns a copy whose units are available, held or blocked. A unit that is taken or waits for its resale is held, and an available
-// one of an ended tier is blocked. Since none is sold, accessible seats never go on general sale. Call SetSpec on the copy.
+// one of a box or an ended tier is blocked. Since none is sold, accessible seats never go on general sale. Call SetSpec on the copy.
 func (inv *Inventory) Sealed(ended holdfast.TierSet) Inventory {
 	sealed := Inventory{geometry: inv.geometry}
 	sealed.units.Grow(inv.Len())
@@ -21,7 +21,7 @@ func (inv *Inventory) Sealed(ended holdfast.TierSet) Inventory {
 		switch {
 		case inv.IsTaken(u) || inv.isReturned(u):
 			sealed.units.Edit(uint32(u)).stateAndOwner = pack(holdfast.Held, sealedOwner)
-		case inv.State(u) == holdfast.Blocked || ended != 0 && ended.Has(inv.Tier(u)):
+		case inv.State(u) == holdfast.Blocked || ended != 0 && ended.Has(inv.Tier(u)) || inv.IsInBox(u):
 			sealed.units.Edit(uint32(u)).stateAndOwner = pack(holdfast.Blocked, 0)
 		}
 	}

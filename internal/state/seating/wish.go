@@ -34,6 +34,8 @@ func (p *Picker) pickWish(inv *Inventory, req *Request, wish *command.SeatSelect
 			}
 		} else if p.keepIfAll(inv, inv.pickBestOnSale(p.Units, req, &sel), sel.Count) || p.pickStanding(inv, req, &sel) {
 			return holdfast.OK
+		} else if units, _ := inv.pickBox(p.Units, req, &sel); p.keepIfAll(inv, units, sel.Count) {
+			return holdfast.OK
 		}
 	}
 	return holdfast.WishUnmet

@@ -253,6 +253,7 @@ var texts = map[string]string{
 	"sold_out":        locale.Message("No matching seats are left."),
 	"search_too_long": locale.Message("This venue is too large for that search. Choose a section, or seats on the map."),
 	"wish_unmet":      locale.Message("No available seats match your wish. Choose other seats."),
+	"box_is_whole":    locale.Message("These seats are sold only all together. Choose as many tickets as there are seats."),
 	"seat_orphaned": locale.Message(
 		"This would leave a single empty seat. Please move along by one, or choose other seats."),
 	"add_on_unavailable": locale.Message(

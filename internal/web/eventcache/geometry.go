@@ -149,7 +149,8 @@ type Section struct {
 	Index     int       `json:"index"`
 	Name      string    `json:"name"`
 	Tier      int       `json:"tier"`
-	General   bool      `json:"general"` // general admission: the section has no numbered seats
+	General   bool      `json:"general"`         // general admission: the section has no numbered seats
+	Whole     bool      `json:"whole,omitempty"` // a box, whose seats are sold only all together
 	Available *int      `json:"available,omitempty"`
 	Total     int       `json:"total,omitempty"` // omitted from an event whose stock is hidden, but not from its map
 	Rows      []Row     `json:"rows,omitempty"`
@@ -252,7 +253,7 @@ func NewGeometry(event view.Event, nowMs int64) *Geometry {
 	for i, drawn := range g.Plan.Sections {
 		sec := &spec.Sections[i]
 		section := Section{Index: i, Name: sec.Name, Tier: int(sec.Tier.Index()), General: sec.General(),
-			Area: newArea(drawn.Area)}
+			Whole: sec.Whole, Area: newArea(drawn.Area)}
 		for j := range drawn.Rows {
 			section.Rows = append(section.Rows, newRow(&drawn.Rows[j], sec.Tier.Index()))
 			section.Total += int(drawn.Rows[j].Seats)

@@ -159,6 +159,7 @@ func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
 			Name:      sec.Name,
 			Tier:      int(sec.Tier.Index()),
 			General:   sec.General(),
+			Whole:     sec.Whole,
 			Available: new(disclose(v.AvailableIn(holdfast.SectionIndex(i)))),
 		})
 	}

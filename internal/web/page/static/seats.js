@@ -15,7 +15,7 @@ const roundPrice = minor => {
 };
 const tierOf = u => venue.tiers[venue.tier[u]];
 const stock = n => 'stockHidden' in root.dataset && n >= perHold ? t('Available') : t('{Available} available', { Available: count(n) });
-const availability = s => s.available ? stock(s.available) : t('No seats match');
+const availability = s => !s.available ? t('No seats match') : s.whole ? t('{count} seats, sold together', { count: s.available }) : stock(s.available);
 const viewNote = u => venue.restricted.has(u) ? ` (${t('restricted view')})` : '';
 
 function name(u) {
@@ -236,10 +236,12 @@ function press(u) {
   if (readOnly) return notYet();
   inTurn(() => {
     const mine = unfinished || [...venue.mine];
-    if (mine.includes(u)) return reserve(mine.filter(m => m !== u), [u]);
+    const box = sectionOf(u).whole && sectionOf(u).rows.flatMap(row => [...row.units]);
+    const together = box ? box.filter(m => venue.states[m] === AVAILABLE || mine.includes(m)) : [u];
+    if (mine.includes(u)) return reserve(mine.filter(m => !together.includes(m)), together);
     if (venue.states[u] !== AVAILABLE && !venue.mine.has(u)) return announce(`${name(u)}: ${stateOf(u)[1]}`);
-    if (mine.length >= perHold) return say(t('Limit: {count} seats at a time. Remove a seat first.', { count: perHold }));
-    return reserve([...mine, u], [u]);
+    if (mine.length + together.length > perHold) return say(t('Limit: {count} seats at a time. Remove a seat first.', { count: perHold }));
+    return reserve([...mine, ...together], together);
   });
 }
 

@@ -69,7 +69,7 @@ export function readVenue(venue) {
           }
           for (let i = from; i < to; i++) {
             const u = units[i];
-            match[u] = states[u] === AVAILABLE && (s.general || to - from >= wanted.count);
+            match[u] = states[u] === AVAILABLE && (s.general || s.whole || to - from >= wanted.count);
             s.matches[tier[u]] = (s.matches[tier[u]] || 0) + match[u];
             s.available += match[u];
           }
