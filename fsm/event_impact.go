@@ -38,7 +38,11 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	text("venue.city", was.Venue.City, now.Venue.City, holdfast.NotificationVenueChanged)
 	text("venue.time_zone", old.TimeZone.Name, next.TimeZone.Name, holdfast.NotificationEventChanged)
 	add(timeChanges(was.Doors, now.Doors), "doors", holdfast.NotificationEventChanged, "the doors time changes")
-	add(timeChanges(was.Starts, now.Starts), "starts", holdfast.NotificationEventChanged, "the start time changes")
+	if now.Starts.AnnouncesTimeOf(was.Starts) {
+		add(true, "starts", holdfast.NotificationEventChanged, "the start time is announced")
+	} else {
+		add(timeChanges(was.Starts, now.Starts), "starts", holdfast.NotificationEventChanged, "the start time changes")
+	}
 	add(timeChanges(was.Ends, now.Ends), "ends", holdfast.NotificationEventChanged, "the event end time changes")
 	for _, name := range was.Performers {
 		add(!slices.Contains(now.Performers, name), "performers", holdfast.NotificationEventChanged,
@@ -188,7 +192,8 @@ const zoneShiftMsMax = 26 * 3_600_000
 // instant moves, as happens when the rules of a time zone change.
 func timeChanges(was, now eventspec.LocalTime) bool {
 	shift := max(was.UnixMs-now.UnixMs, now.UnixMs-was.UnixMs)
-	return was.IsSet() && shift != 0 && (was.Local == "" || was.Local != now.Local || shift > zoneShiftMsMax)
+	moves := shift != 0 && (was.Local == "" || was.Local != now.Local || shift > zoneShiftMsMax)
+	return was.IsSet() && (moves || was.DayOnly != now.DayOnly)
 }
 
 func findQuestion(questions []eventspec.Question, id string) *eventspec.Question {

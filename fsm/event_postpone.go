@@ -58,6 +58,7 @@ func (m *Machine) planPostponement(e *event, c *command.PostponeEvent, nowMs int
 		latest.AtMs = e.Life.Postponements[n-1].AtMs
 	} else {
 		next.Postponed.FromMs = e.spec.Details.Starts.UnixMs
+		next.Postponed.FromDayOnly = e.spec.Details.Starts.DayOnly
 		next.Postponed.FirstMs = cmp.Or(e.spec.Postponed.FirstMs, e.spec.Postponed.FromMs)
 	}
 	// The new postponement covers the orders of all earlier ones, so only those with a later deadline still matter.

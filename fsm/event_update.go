@@ -254,6 +254,8 @@ func (m *Machine) checkDetails(e *event, u *update) *explanation {
 	switch {
 	case !timeChanges(e.spec.Details.Starts, u.next.Details.Starts):
 		return nil
+	case u.next.Details.Starts.AnnouncesTimeOf(e.spec.Details.Starts):
+		return nil
 	case e.spec.KeepsADay(&u.next) && u.next.Details.Starts.UnixMs != e.spec.Postponed.FromMs:
 		return nil // a festival gains or loses a day, or hours
 	case e.spec.Postponed.FromMs != 0:

@@ -29,6 +29,7 @@ var withoutLaterFields = strings.NewReplacer(
 	" Vouchers:{Enabled:false ValidMonths:0}", "", " Voucher:<nil>", "",
 	" Voucher:"+holdfast.TicketID{}.String()+" VoucherUse:"+fmt.Sprint(holdfast.VoucherUseID{}), "",
 	" IsAssigned:false HasBounced:false", "",
+	" DayOnly:false", "", " FromDayOnly:false", "",
 	" Payment:0 IsSurplus:false", "", " Vouchers:[]", "", " ChoiceUntil:"+time.Time{}.String(), "",
 	" Card:"+fmt.Sprint(holdfast.Trait{})+" Subject:", " Subject:",
 	" SurplusMinor:0 IsReturnedRefund:false BankEntry:"+fmt.Sprint(holdfast.BankEntryID{})+" BookedOn:"+time.Time{}.String(), "",

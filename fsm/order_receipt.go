@@ -41,6 +41,7 @@ type letterhead struct {
 	PriceTypes []string         `cbor:"11,keyasint,omitempty"`
 	// TierStartsMs has the start of each tier's first day, at a festival. It is 0 for an add-on without days.
 	TierStartsMs []int64 `cbor:"12,keyasint,omitempty"`
+	DayOnly      bool    `cbor:"18,keyasint,omitzero"` // the start had no time of day
 }
 
 const (
@@ -54,7 +55,7 @@ const (
 func letterheadOf(spec *eventspec.Spec) letterhead {
 	l := letterhead{Seller: sellerOf(spec), Title: spec.FullTitle(), StartsMs: spec.Details.Starts.UnixMs,
 		TimeZone: spec.TimeZone.Name, Test: spec.PaymentRules.Mode == holdfast.ModeTest,
-		FeeName: spec.PaymentRules.FeeName}
+		FeeName: spec.PaymentRules.FeeName, DayOnly: spec.Details.Starts.DayOnly}
 	for _, t := range spec.Tiers {
 		l.Tiers = append(l.Tiers, t.Name)
 		if len(spec.Days) > 0 {
@@ -105,7 +106,7 @@ func (l letterhead) showsSame(other letterhead) bool {
 	return l.Seller == other.Seller && l.Title == other.Title && l.StartsMs == other.StartsMs &&
 		l.TimeZone == other.TimeZone && l.Test == other.Test && l.FeeName == other.FeeName &&
 		slices.Equal(l.Tiers, other.Tiers) && slices.Equal(l.PriceTypes, other.PriceTypes) &&
-		slices.Equal(l.TierStartsMs, other.TierStartsMs)
+		slices.Equal(l.TierStartsMs, other.TierStartsMs) && l.DayOnly == other.DayOnly
 }
 
 // checkLetterheads refuses an update that would need one letterhead too many.
@@ -190,7 +191,7 @@ func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryR
 		TimeZone: l.TimeZone, Test: l.Test, SellerName: l.Seller.Name, SellerAddress: l.Seller.Address,
 		SellerTaxID: l.Seller.TaxID, Title: l.Title, Starts: holdfast.WallTime(s.startsMsOf(o, q, ledger[0], l)), Order: h.ID.Order(),
 		Code: o.Code, SaleKind: o.Kind, Currency: e.spec.Currency, Lines: s.lineViews(o, entry), Shares: s.shareViews(q, entry),
-		ForVouchers: e.spec.Vouchers.Enabled, DonationMinor: entry.DonationMinor}
+		ForVouchers: e.spec.Vouchers.Enabled, DonationMinor: entry.DonationMinor, DayOnly: l.DayOnly}
 	if entry.Kind == holdfast.LedgerSale {
 		s.addPaymentsToReceipt(o, &r)
 	}

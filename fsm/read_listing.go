@@ -14,6 +14,7 @@ type Listing struct {
 	Title, ShowTitle    string
 	Published, Finished bool
 	StartsMs, EndsMs    int64
+	DayOnly             bool
 	TimeZone, Venue     string
 	Performers          string // empty for an offloaded event
 }
@@ -37,6 +38,7 @@ func (e *event) listing() Listing {
 		Finished:   e.isFinished(),
 		StartsMs:   e.spec.Details.Starts.UnixMs,
 		EndsMs:     e.spec.EndMs(),
+		DayOnly:    e.spec.Details.Starts.DayOnly,
 		TimeZone:   e.spec.TimeZone.Name,
 		Venue:      e.spec.Details.Venue.ShortName(),
 		Performers: strings.Join(e.spec.Details.Performers, ", "),

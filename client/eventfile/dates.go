@@ -21,7 +21,7 @@ import (
 
 // Date is one date of a show.
 type Date struct {
-	// When this date starts.
+	// When this date starts. With only a day, such as 2027-03-12, buyers read "time to be announced".
 	Starts Time `yaml:"starts,omitempty" jsonschema:"required" example:"2027-03-12 19:30"`
 	// When its doors open.
 	Doors Time `yaml:"doors,omitempty" example:"2027-03-12 18:45"`
@@ -141,6 +141,9 @@ func (f *File) freeName(date *eventspec.Date, taken []string) string {
 func (f *File) nameSuffix(date *eventspec.Date) string {
 	const cityBytesMax = 16
 	at := timezone.In(date.Starts.UnixMs, cmp.Or(date.TimeZone, f.Spec.TimeZone.Name)).Format("-2006-01-02-1504")
+	if date.Starts.DayOnly {
+		at = "-" + date.Starts.Day()
+	}
 	return strings.TrimSuffix(at+"-"+slug.Make(date.Venue.City, cityBytesMax), "-")
 }
 

@@ -36,7 +36,7 @@ type Event struct {
 	Venue Venue `yaml:"venue,omitempty"`
 	// When the doors open.
 	Doors Time `yaml:"doors,omitempty" example:"2027-03-12 18:45"`
-	// When the event starts. An event cannot be published without it.
+	// When the event starts. An event cannot be published without it. With only a day, buyers read "time to be announced".
 	Starts Time `yaml:"starts,omitempty" example:"2027-03-12 19:30"`
 	// When it ends.
 	Ends Time `yaml:"ends,omitempty" example:"2027-03-12 22:15"`

@@ -11,7 +11,8 @@ import (
 
 // Time is either a local time of the venue, such as "2026-12-15 10:00", or has an explicit UTC offset, as
 // t.Format(time.RFC3339) writes it. The times of phases, allocations and price steps can also be relative to the event's
-// start, and then move with it: "1h before start", "30d before start", "15m after start".
+// start, and then move with it: "1h before start", "30d before start", "15m after start". The start
+// itself can be a day, such as "2026-12-15", whose time is to be announced.
 type Time string
 
 const (
@@ -48,7 +49,7 @@ func (t Time) Offset() (offsetMs int64, isRelative bool, err error) {
 func checkTime(text string) error {
 	_, isRelative, err := Time(text).Offset()
 	if !isRelative {
-		_, err = timezone.Parse(text, "UTC")
+		_, err = timezone.ParseStart(text, "UTC")
 	}
 	return err
 }
@@ -65,7 +66,11 @@ func (f *reader) timeIn(zone string, text Time, field string) eventspec.LocalTim
 	if offsetMs, isRelative, _ := text.Offset(); isRelative { // the schema has checked it
 		return eventspec.LocalTime{Relative: true, OffsetMs: offsetMs}
 	}
-	t, err := timezone.Parse(string(text), zone)
+	parse := timezone.Parse
+	if field == "starts" || strings.HasPrefix(field, "dates[") && strings.HasSuffix(field, ".starts") {
+		parse = timezone.ParseStart
+	}
+	t, err := parse(string(text), zone)
 	if err != nil {
 		f.addError(field, "%v", err)
 	}
@@ -77,6 +82,8 @@ func formatTime(t eventspec.LocalTime) Time {
 	switch {
 	case t.Relative:
 		return RelativeTime(t.OffsetMs)
+	case t.DayOnly:
+		return Time(t.Day())
 	case t.Local != "" || !t.IsSet():
 		return Time(t.Local)
 	}

@@ -19,6 +19,7 @@ type Event struct {
 	Shard        holdfast.ShardID   `json:"shard"`
 	DoorsAt      *time.Time         `json:"doors_at,omitempty"`
 	StartsAt     *time.Time         `json:"starts_at,omitempty"`
+	DayOnly      bool               `json:"day_only,omitempty"` // the time is to be announced, and the start is the beginning of the day
 	EndsAt       *time.Time         `json:"ends_at,omitempty"`
 	TimeZone     string             `json:"time_zone,omitempty"`
 	Venue        string             `json:"venue,omitempty"`

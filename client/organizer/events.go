@@ -188,7 +188,7 @@ the event was over opens again. An event with orders needs a confirmation: answe
 // Postponement has times of the venue, such as 2027-09-18 20:00.
 type Postponement struct {
 	EventAction
-	Starts      string `json:"starts" help:"the new start"`
+	Starts      string `json:"starts" help:"the new start, or only its day if the time is to be announced"`
 	Doors       string `json:"doors,omitempty" help:"when the doors open; by default they move with the start"`
 	Ends        string `json:"ends,omitempty" help:"the end; by default it moves with the start"`
 	RefundUntil string `json:"refund_until,omitempty" help:"how long buyers can return tickets, or none; by default until a day before the start"`

@@ -59,6 +59,7 @@ type FoundOrder struct {
 	Order
 	Similar  bool       `json:"similar,omitempty"` // the name or address is spelt differently
 	StartsAt *time.Time `json:"starts_at,omitempty"`
+	DayOnly  bool       `json:"day_only,omitempty"` // the time is to be announced, and the start is the beginning of the day
 	TimeZone string     `json:"time_zone,omitempty"`
 	// Holders has the friends who hold tickets of the order and match the search. ByHolder is true if the buyer does not.
 	Holders  []FoundHolder `json:"holders,omitempty"`

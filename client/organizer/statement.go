@@ -37,6 +37,7 @@ type Statement struct {
 type StatementDate struct {
 	Event     string    `json:"event"` // its name
 	Starts    time.Time `json:"starts,omitzero"`
+	DayOnly   bool      `json:"day_only,omitempty"` // the time is to be announced, and the start is the beginning of the day
 	TimeZone  string    `json:"time_zone,omitempty"`
 	City      string    `json:"city,omitempty"`
 	Venue     string    `json:"venue,omitempty"`

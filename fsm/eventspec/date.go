@@ -215,7 +215,7 @@ func validateDoorStaff(addresses []string) error {
 }
 
 func (d *Date) validateOverrides(shared *Spec) error {
-	if d.OnSale.Relative || d.OnSale.OffsetMs != 0 || d.OnSale.UnixMs < 0 || d.OnSale.UnixMs > InstantMsMax {
+	if d.OnSale.Relative || d.OnSale.DayOnly || d.OnSale.OffsetMs != 0 || d.OnSale.UnixMs < 0 || d.OnSale.UnixMs > InstantMsMax {
 		return invalid("on_sale", "this needs a date and a time")
 	}
 	return cmp.Or(shared.validateOwnPrices(d.Prices), shared.validateSeatsOf(d.Allocations))

@@ -79,12 +79,18 @@ func (s *Spec) MissingFields() (fields []string) {
 }
 
 // EndMs returns the Unix time in milliseconds from which the event is over: its end or, without one, 24 hours after its
-// start. It returns 0 if the event has neither, and so is never over.
+// start. A start without a time of day lasts until the next morning. It returns 0 if the event has neither, and so is never
+// over.
 func (s *Spec) EndMs() int64 {
-	if d := &s.Details; !d.Ends.IsSet() && d.Starts.IsSet() {
-		return d.Starts.UnixMs + 24*3_600_000
+	switch d := &s.Details; {
+	case d.Ends.IsSet() || !d.Starts.IsSet():
+		return d.Ends.UnixMs
+	case d.Starts.DayOnly:
+		_, sinceMidnightMs, _ := d.Starts.wallClock()
+		return d.Starts.UnixMs - sinceMidnightMs + dayMs + NightEndsHour*hourMs
+	default:
+		return d.Starts.UnixMs + dayMs
 	}
-	return s.Details.Ends.UnixMs
 }
 
 // IsOver reports whether the event has ended by a Unix time in milliseconds: see EndMs.

@@ -15,6 +15,9 @@ type LocalTime struct {
 	// start. Local is then empty, and Spec.ResolveTimes sets UnixMs.
 	Relative bool  `cbor:"3,keyasint,omitzero"`
 	OffsetMs int64 `cbor:"4,keyasint,omitzero"`
+	// DayOnly marks a start whose time of day is still to be announced. UnixMs and Local are then the beginning of that day,
+	// which is the earliest that the event can start. So announcing the time shortens no deadline that follows the start.
+	DayOnly bool `cbor:"5,keyasint,omitzero"`
 }
 
 const (

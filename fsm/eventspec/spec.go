@@ -345,8 +345,8 @@ func (s *Spec) validateStructure() error {
 		s.validateCodesHours()); err != nil {
 		return err
 	}
-	err := cmp.Or(s.validateRelativeTimes(), s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.PaymentRules.validate(),
-		s.validateTimes(), s.validateRemoved(), s.Details.validateOrderOfTimes())
+	err := cmp.Or(s.validateDayOnly(), s.validateRelativeTimes(), s.validatePrices(), s.Queue.validate(), s.validatePhases(),
+		s.PaymentRules.validate(), s.validateTimes(), s.validateRemoved(), s.Details.validateOrderOfTimes())
 	if err != nil {
 		return err
 	}

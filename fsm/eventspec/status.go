@@ -58,7 +58,12 @@ type Postponement struct {
 	RefundUntilMs int64 `cbor:"2,keyasint,omitzero"`
 	// The start before the first postponement; 0 unless there were several.
 	FirstMs int64 `cbor:"3,keyasint,omitzero"`
+	// The previous start had no time of day.
+	FromDayOnly bool `cbor:"4,keyasint,omitzero"`
 }
+
+// From returns the previous start. It is not set if the event was not postponed.
+func (p Postponement) From() LocalTime { return LocalTime{UnixMs: p.FromMs, DayOnly: p.FromDayOnly} }
 
 // OriginalStartMs returns when the event was to start before any postponement.
 func (s *Spec) OriginalStartMs() int64 {
@@ -73,13 +78,15 @@ func (s *Spec) CheckNewDate(next *Spec, nowMs int64) error {
 	switch {
 	case !was.Starts.IsSet():
 		return invalid("starts", "the event has no date yet: write it into the event's file")
+	case is.Starts.AnnouncesTimeOf(was.Starts):
+		return invalid("starts", "the day stays, so this is no postponement: edit the event to give it its time")
 	case is.Starts.UnixMs <= nowMs:
 		return invalid("starts", "the new start is in the past")
 	case is.Starts.UnixMs == was.Starts.UnixMs && s.Postponed.FromMs == 0:
 		return invalid("starts", "the event already has this date")
-	case was.Doors.IsSet() && !is.Doors.IsSet():
+	case was.Doors.IsSet() && !is.Doors.IsSet() && !is.Starts.DayOnly:
 		return invalid("doors", "the event has a doors time, so enter a new one")
-	case was.Ends.IsSet() && !is.Ends.IsSet():
+	case was.Ends.IsSet() && !is.Ends.IsSet() && !is.Starts.DayOnly:
 		return invalid("ends", "the event has an end time, so enter a new one")
 	case until != 0 && (until <= nowMs || until > is.Starts.UnixMs):
 		return invalid("refund-until", "it must be between now and the new start")

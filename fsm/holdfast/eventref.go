@@ -34,6 +34,7 @@ type EventSummary struct {
 
 	// The remaining fields are what a programme sorts and searches by.
 	StartsMs, EndsMs int64  `cbor:",omitzero"` // Unix milliseconds; 0 without a date
+	DayOnly          bool   `cbor:",omitzero"` // the time of day is to be announced, and StartsMs is the beginning of the day
 	TimeZone, Venue  string `cbor:",omitzero"` // the IANA name of the venue's zone, and its city and name
 	Performers       string `cbor:",omitzero"` // their names, with commas between them; empty for an offloaded event
 }

@@ -36,6 +36,7 @@ type Receipt struct {
 
 	Title    string    // of the event
 	Starts   time.Time `cbor:",omitzero"` // of the event; zero if it had no date
+	DayOnly  bool      `cbor:",omitzero"` // Starts had no time of day yet
 	Order    OrderID
 	Code     OrderCode
 	SaleKind SaleKind

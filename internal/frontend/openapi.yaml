@@ -823,6 +823,7 @@ components:
               name: {type: string}
               title: {type: string}
               starts_ms: {type: integer}
+              day_only: {type: boolean, description: 'The time of day is still to be announced, and the start is the beginning of the day.'}
             type: object
             required: [id, name, title]
           type: array
@@ -985,6 +986,7 @@ components:
         starts_at: {type: string, format: date-time}
         ends_at: {type: string, format: date-time}
         performers: {items: {type: string}, type: array}
+        day_only: {type: boolean, description: 'The time of day is still to be announced, and the start is the beginning of the day.'}
       type: object
       description: Details describes an event, its date and its venue.
     Question:
@@ -1838,6 +1840,7 @@ components:
         name: {type: string}
         title: {type: string}
         starts_ms: {type: integer}
+        day_only: {type: boolean, description: 'The time of day is still to be announced, and the start is the beginning of the day.'}
         past: {type: boolean}
         orders: {items: {$ref: '#/components/schemas/MyOrder'}, type: array, description: 'It is missing for a past date, and once the answer has 100. Ask for such a date by itself.'}
         skip: {type: integer, description: 'the date has more orders: ask for it with this value'}

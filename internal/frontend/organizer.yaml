@@ -3325,6 +3325,7 @@ components:
         shard: {type: integer}
         doors_at: {type: string, format: date-time}
         starts_at: {type: string, format: date-time}
+        day_only: {type: boolean, description: 'the time is to be announced, and the start is the beginning of the day'}
         ends_at: {type: string, format: date-time}
         time_zone: {type: string}
         venue: {type: string}
@@ -3555,6 +3556,7 @@ components:
         index: {type: integer, description: 'the log position at which it was read: the larger one is newer'}
         similar: {type: boolean, description: the name or address is spelt differently}
         starts_at: {type: string, format: date-time}
+        day_only: {type: boolean, description: 'the time is to be announced, and the start is the beginning of the day'}
         time_zone: {type: string}
         holders: {items: {$ref: '#/components/schemas/FoundHolder'}, type: array, description: holders has the friends who hold tickets of the order and match the search. by_holder is true if the buyer does not.}
         by_holder: {type: boolean}
@@ -4528,7 +4530,7 @@ components:
       description: Plan is what an event file would change.
     Postponement:
       properties:
-        starts: {type: string, description: the new start}
+        starts: {type: string, description: 'the new start, or only its day if the time is to be announced'}
         doors: {type: string, description: when the doors open; by default they move with the start}
         ends: {type: string, description: the end; by default it moves with the start}
         refund_until: {type: string, description: 'how long buyers can return tickets, or none; by default until a day before the start'}
@@ -5228,6 +5230,7 @@ components:
         shard: {type: integer}
         doors_at: {type: string, format: date-time}
         starts_at: {type: string, format: date-time}
+        day_only: {type: boolean, description: 'the time is to be announced, and the start is the beginning of the day'}
         ends_at: {type: string, format: date-time}
         time_zone: {type: string}
         venue: {type: string}
@@ -5408,6 +5411,7 @@ components:
       properties:
         event: {type: string, description: its name}
         starts: {type: string, format: date-time}
+        day_only: {type: boolean, description: 'the time is to be announced, and the start is the beginning of the day'}
         time_zone: {type: string}
         city: {type: string}
         venue: {type: string}

@@ -142,8 +142,11 @@ func drawEvent(w io.Writer, o organizer.Event) {
 		console.Row(w, "waitlist", o.Waitlisted, "", "", "")
 	}
 	if o.StartsAt != nil {
-		console.Row(w, "starts",
-			timezone.In(o.StartsAt.UnixMilli(), o.TimeZone).Format("Mon 2 January 2006, 15:04 MST"), "", "", o.Venue)
+		layout := "Mon 2 January 2006, 15:04 MST"
+		if o.DayOnly {
+			layout = "Mon 2 January 2006, time to be announced"
+		}
+		console.Row(w, "starts", timezone.In(o.StartsAt.UnixMilli(), o.TimeZone).Format(layout), "", "", o.Venue)
 	}
 	line := func(name, note any, n organizer.Counts) {
 		console.Row(w, name, note, n.Capacity, n.Available, n.Held, n.Paying, n.Sold, n.Blocked)
@@ -201,7 +204,9 @@ func drawDates(w io.Writer, o organizer.DateList) {
 	console.Row(w, "DATE", "STARTS", "STATUS", "SALE", "CAPACITY", "AVAILABLE", "SOLD")
 	for _, e := range o.Items {
 		starts := ""
-		if e.StartsAt != nil {
+		if e.DayOnly {
+			starts = timezone.In(e.StartsAt.UnixMilli(), e.TimeZone).Format("Mon 2006-01-02")
+		} else if e.StartsAt != nil {
 			starts = timezone.In(e.StartsAt.UnixMilli(), e.TimeZone).Format("Mon 2006-01-02 15:04")
 		}
 		console.Row(w, e.Name, starts, cmp.Or(e.Status, "-"), e.Sale, e.Total.Capacity, e.Total.Available, e.Total.Sold)

@@ -151,6 +151,7 @@ func (e *Event) setListing(l fsm.Listing) {
 	e.Finished = l.Finished
 	e.StartsMs = l.StartsMs
 	e.EndsMs = l.EndsMs
+	e.DayOnly = l.DayOnly
 	e.TimeZone = l.TimeZone
 	e.Venue = l.Venue
 	e.Performers = l.Performers

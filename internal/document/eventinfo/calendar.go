@@ -111,8 +111,13 @@ func Calendar(entries []CalendarEntry, site string, now time.Time, l *locale.Loc
 			sequence++
 		}
 		line("SEQUENCE", strconv.FormatInt(sequence, 10))
-		line("DTSTART", at(e.day.Starts.UnixMs))
-		line("DTEND", at(e.day.Ends.UnixMs))
+		if e.day.Starts.DayOnly { // without an end, the entry lasts for that day
+			line("DTSTART;VALUE=DATE", strings.ReplaceAll(e.day.Starts.Day(), "-", ""))
+			text("DESCRIPTION", Start(e.day.Starts, e.spec.TimeZone.Name, l))
+		} else {
+			line("DTSTART", at(e.day.Starts.UnixMs))
+			line("DTEND", at(e.day.Ends.UnixMs))
+		}
 		if e.Withdrawn {
 			line("STATUS", "CANCELLED")
 		}
@@ -121,7 +126,7 @@ func Calendar(entries []CalendarEntry, site string, now time.Time, l *locale.Loc
 		}
 		text("SUMMARY", strings.TrimSuffix(Title(e.spec)+": "+e.day.Name, ": "))
 		text("LOCATION", Where(e.spec))
-		if d.Doors.IsSet() && e.day.Starts.UnixMs == d.Starts.UnixMs {
+		if d.Doors.IsSet() && !e.day.Starts.DayOnly && e.day.Starts.UnixMs == d.Starts.UnixMs {
 			text("DESCRIPTION", l.Text("Doors open at {value}", "value", TimeOfDay(d.Doors, e.spec, l)))
 		}
 		if site != "" { // people share entries, so it is not the link to an order

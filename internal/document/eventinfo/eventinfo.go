@@ -36,11 +36,27 @@ func When(spec *eventspec.Spec, l *locale.Locale) string {
 	if !d.Starts.IsSet() {
 		return ""
 	}
-	text := l.Date(VenueTime(d.Starts, spec.TimeZone.Name))
+	text := Start(d.Starts, spec.TimeZone.Name, l)
 	if d.Ends.IsSet() && isOtherDay(d.Ends, spec) {
 		text += " – " + l.Date(VenueTime(d.Ends, spec.TimeZone.Name))
 	}
 	return text
+}
+
+// Start formats a start in a time zone, such as "Friday, 12 March 2027, 19:30". It returns "" if t is not set.
+func Start(t eventspec.LocalTime, zone string, l *locale.Locale) string {
+	if !t.IsSet() {
+		return ""
+	}
+	return l.Start(VenueTime(t, zone), t.DayOnly)
+}
+
+// ShortStart formats a start for the organizers' lists, with a layout for its day: "Fri 12 Mar 2027, 19:30".
+func ShortStart(t time.Time, dayOnly bool, dayLayout string) string {
+	if dayOnly {
+		return t.Format(dayLayout) + ", time to be announced"
+	}
+	return t.Format(dayLayout + ", 15:04")
 }
 
 // isOtherDay reports whether t needs a date beside the event's start. The night after the start needs none.
@@ -50,7 +66,7 @@ func isOtherDay(t eventspec.LocalTime, spec *eventspec.Spec) bool {
 	year, month, day := starts.Date()
 	return at.Before(time.Date(year, month, day, 0, 0, 0, 0, starts.Location())) ||
 		at.After(time.Date(year, month, day+1, eventspec.NightEndsHour, 0, 0, 0, starts.Location())) ||
-		!at.Before(starts.AddDate(0, 0, 1))
+		!at.Before(starts.AddDate(0, 0, 1)) && !spec.Details.Starts.DayOnly
 }
 
 // TimeOfDay formats t as the time of day at the venue, such as "19:30", or "19:30 on Thursday, 11 March" if the event

@@ -44,14 +44,14 @@ func StructuredData(spec *eventspec.Spec, url, image string, offers []Offer) map
 	}
 	for name, at := range map[string]eventspec.LocalTime{"startDate": d.Starts, "doorTime": d.Doors, "endDate": d.Ends} {
 		if at.IsSet() {
-			event[name] = VenueTime(at, spec.TimeZone.Name).Format(time.RFC3339)
+			event[name] = dateOrDateTime(at, spec)
 		}
 	}
 	if spec.Status == eventspec.StatusCancelled {
 		event["eventStatus"] = "https://schema.org/EventCancelled"
-	} else if from := (eventspec.LocalTime{UnixMs: spec.Postponed.FromMs}); from.IsSet() {
+	} else if from := spec.Postponed.From(); from.IsSet() {
 		event["eventStatus"] = "https://schema.org/EventRescheduled"
-		event["previousStartDate"] = VenueTime(from, spec.TimeZone.Name).Format(time.RFC3339)
+		event["previousStartDate"] = dateOrDateTime(from, spec)
 	}
 	if image != "" {
 		event["image"] = []string{image}
@@ -90,6 +90,14 @@ func StructuredData(spec *eventspec.Spec, url, image string, offers []Offer) map
 		event["offers"] = all
 	}
 	return event
+}
+
+// dateOrDateTime formats a time as schema.org's DateTime, or as its Date if the time of day is not known.
+func dateOrDateTime(t eventspec.LocalTime, spec *eventspec.Spec) string {
+	if t.DayOnly {
+		return VenueTime(t, spec.TimeZone.Name).Format(time.DateOnly)
+	}
+	return VenueTime(t, spec.TimeZone.Name).Format(time.RFC3339)
 }
 
 // Reservation returns a ticket as schema.org's EventReservation, from which email programs make a card and a reminder. It

@@ -79,6 +79,15 @@ func (l *Locale) Date(t time.Time) string {
 		t.Format("15:04"))
 }
 
+// Start is Date for the start of an event. With dayOnly: Friday, 12 March 2027, time to be announced.
+func (l *Locale) Start(t time.Time, dayOnly bool) string {
+	if !dayOnly {
+		return l.Date(t)
+	}
+	return l.Text("{weekday}, {day} {month} {year}, time to be announced", "weekday", l.Text(t.Weekday().String()), "day",
+		strconv.Itoa(t.Day()), "month", l.Text(t.Month().String()), "year", strconv.Itoa(t.Year()))
+}
+
 // Day formats the day of a time, in its own time zone: 12 March 2027.
 func (l *Locale) Day(t time.Time) string {
 	return l.Text("{day} {month} {year}", "day", strconv.Itoa(t.Day()), "month", l.Text(t.Month().String()), "year",

@@ -585,7 +585,7 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 		v.addBallotOffer(data)
 	case holdfast.NotificationPostponed:
 		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old",
-			date(data.Spec.Postponed.FromMs)))
+			eventinfo.Start(data.Spec.Postponed.From(), data.Spec.TimeZone.Name, tr)))
 		returnable := slices.DeleteFunc(slices.Clone(data.orders()), func(summary ordersummary.Summary) bool {
 			return !data.isAbout(summary.ID) || !summary.AllowsAny(holdfast.MayReturn, time.Now())
 		})

@@ -126,7 +126,7 @@ func (s *sheet) draw() {
 		s.fact(l.Text("Event"), r.Title)
 	}
 	if !r.Starts.IsZero() {
-		s.fact(l.Text("Event date"), l.Date(timezone.In(r.Starts.UnixMilli(), r.TimeZone)))
+		s.fact(l.Text("Event date"), l.Start(timezone.In(r.Starts.UnixMilli(), r.TimeZone), r.DayOnly))
 	}
 	s.fact(l.Text("Order code"), r.Code.String())
 	s.fact(l.Text("Payment method"), methodText(r, l))

@@ -186,7 +186,7 @@ func (g *googleIssuer) class(set ticket.Set, l *locale.Locale, textBytes int) ob
 	}
 	times := object{}
 	for name, at := range map[string]eventspec.LocalTime{"doorsOpen": details.Doors, "start": details.Starts, "end": details.Ends} {
-		if at.IsSet() {
+		if at.IsSet() && !details.Starts.DayOnly { // Google would show a time of day, so the pass has the day as a text
 			times[name] = venueTime(at, set.Spec)
 		}
 	}
@@ -223,6 +223,9 @@ func (g *googleIssuer) pass(classID string, set ticket.Set, t ticket.Printable, 
 	}
 	if t.DayNames != "" {
 		pass["textModulesData"] = []object{{"id": "days", "header": l.Text("Days"), "body": cut(t.DayNames, textBytes)}}
+	}
+	if set.Spec.Details.Starts.DayOnly {
+		pass["textModulesData"] = []object{{"id": "date", "header": l.Text("Date"), "body": eventinfo.When(set.Spec, l)}}
 	}
 	g.setID(pass)
 	return pass

@@ -61,6 +61,22 @@ func Parse(text, zone string) (eventspec.LocalTime, error) {
 		text)
 }
 
+// ParseStart is Parse for the start of an event, which can also be a day whose time is to be announced, like 2026-12-15.
+func ParseStart(text, zone string) (eventspec.LocalTime, error) {
+	if _, err := time.Parse(time.DateOnly, text); err != nil {
+		return Parse(text, zone)
+	}
+	if zone == "" {
+		return eventspec.LocalTime{}, fmt.Errorf("%q needs the venue's time zone", text)
+	}
+	t, err := Parse(text+" 00:00", zone)
+	if err != nil { // the zone's clocks change at midnight
+		t, err = Parse(text+" 01:00", zone)
+	}
+	t.DayOnly = err == nil
+	return t, err
+}
+
 // Recompute adjusts an event to new time zone rules. If this process has newer rules than spec was computed with, it
 // converts the event's local times to Unix times again. It changes only times that are in the future under both the old
 // and the new rules. It returns an updated copy of spec and the names of the changed fields. If no field changed,

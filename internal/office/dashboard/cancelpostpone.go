@@ -85,11 +85,14 @@ func (d *Dashboard) postpone(req *request) error {
 		RefundUntil: req.PostFormValue("refund-until"),
 		Text:        req.PostFormValue("postpone-text"),
 	}
+	if req.PostFormValue("day-only") != "" {
+		in.Starts, _, _ = strings.Cut(in.Starts, "T")
+	}
 	if req.PostFormValue("returns") == "" {
 		in.RefundUntil = organizer.NoReturns
 	}
 	page := announcePage{Path: "postpone", Question: "Postpone the event?", Button: "Postpone and notify buyers",
-		Form: req.fields("starts", "doors", "ends", "returns", "refund-until", "postpone-text")}
+		Form: req.fields("starts", "day-only", "doors", "ends", "returns", "refund-until", "postpone-text")}
 	return announce(req, page, in.IdempotencyKey != "", organizer.PreviewPostponement, organizer.PostponeEvent, in,
 		func() error { return req.redirectWithSuccess("/date?watch", "The event has its new date.") })
 }

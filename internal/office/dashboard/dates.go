@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
@@ -78,7 +79,7 @@ func (req *request) DateLinks() (links []dateLink) {
 	for _, date := range dates {
 		text := date.Name
 		if date.StartsMs != 0 {
-			text = timezone.In(date.StartsMs, date.TimeZone).Format("Mon 2 Jan 2006, 15:04")
+			text = eventinfo.ShortStart(timezone.In(date.StartsMs, date.TimeZone), date.DayOnly, "Mon 2 Jan 2006")
 		}
 		links = append(links, dateLink{URL: Path + "/events/" + url.PathEscape(date.Name) + page,
 			Text: strings.TrimSuffix(text+" · "+date.Venue, " · "), IsCurrent: date.ID == req.Event.ID})

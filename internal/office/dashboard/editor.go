@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
-	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
@@ -442,11 +442,11 @@ func (req *request) wording(file *eventfile.File) eventform.Wording {
 		Account: req.accountByID}
 	for _, date := range file.Dates {
 		w.Zones[date.Name] = date.TimeZone
-		w.Dates[date.Name] = locale.English.Date(timezone.In(date.Starts.UnixMs, cmp.Or(date.TimeZone, w.TimeZone)))
+		w.Dates[date.Name] = eventinfo.Start(date.Starts, cmp.Or(date.TimeZone, w.TimeZone), locale.English)
 	}
 	for _, date := range req.Dates {
 		if spec := &date.Event.Spec; spec.Details.Starts.IsSet() {
-			w.Dates[spec.Name] = locale.English.Date(timezone.In(spec.Details.Starts.UnixMs, spec.TimeZone.Name))
+			w.Dates[spec.Name] = eventinfo.Start(spec.Details.Starts, spec.TimeZone.Name, locale.English)
 		}
 	}
 	return w

@@ -33,7 +33,10 @@ var functions = template.FuncMap{
 	},
 	"title":     func(e *view.Event) string { return eventinfo.Title(&e.Spec) },
 	"entrances": entrancesOf,
-	"when":      func(e *view.Event) string { return eventinfo.When(&e.Spec, locale.English) },
+	"postponedFrom": func(e *view.Event) string {
+		return locale.English.Day(eventinfo.VenueTime(e.Spec.Postponed.From(), e.Spec.TimeZone.Name))
+	},
+	"when": func(e *view.Event) string { return eventinfo.When(&e.Spec, locale.English) },
 
 	"where": func(e *view.Event) string { return eventinfo.CityAndVenue(&e.Spec) },
 	// The template function "sellable" returns an event's counts, with the tickets that are on public sale in place of the unsold ones.

@@ -117,7 +117,11 @@ func (p searchPage) IsFull() bool { return len(p.Items) == listedOrdersMax }
 
 // Starts formats the start of an order's event, which must have a date.
 func (searchPage) Starts(o organizer.FoundOrder) string {
-	return locale.English.Time(timezone.In(o.StartsAt.UnixMilli(), o.TimeZone))
+	starts := timezone.In(o.StartsAt.UnixMilli(), o.TimeZone)
+	if o.DayOnly {
+		return locale.English.Start(starts, true)
+	}
+	return locale.English.Time(starts)
 }
 
 // Sold formats the time of an order's sale.

@@ -136,6 +136,9 @@ func (w Wording) value(x field, value string) string {
 		if t, err := time.Parse(inputTimeLayout, dateTime.show(value, w.TimeZone)); err == nil {
 			return locale.English.Date(t)
 		}
+		if day, err := time.Parse(time.DateOnly, value); err == nil {
+			return locale.English.Start(day, true)
+		}
 	}
 	return value
 }

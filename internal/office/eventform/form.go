@@ -309,6 +309,9 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 		if x.kind == saleTime {
 			mine = f.readSaleTime(name, mine, posted, loaded[name])
 		}
+		if x.kind == dateTime {
+			mine = withTimeOfDay(name, mine, posted)
+		}
 		switch _, wasShown := loaded[name]; {
 		case x.kind == imageUpload:
 			mine = loaded[name]

@@ -130,6 +130,10 @@ func (f *Form) input(name string, x field) Input {
 		in.After = "min"
 	case hours:
 		in.After = "hours"
+	case dateTime:
+		if isDayOnly(in.Value) {
+			in.Control = dayAndTimeControl
+		}
 	case saleTime:
 		in.Value, in.Distance = distanceOf(in.Value)
 	case address:

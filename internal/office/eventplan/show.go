@@ -133,11 +133,20 @@ func hasDate(dates []eventspec.Date, name string) bool {
 	return slices.ContainsFunc(dates, func(d eventspec.Date) bool { return d.Name == name })
 }
 
-// nameByStart gives each date without a name that of the existing date with the same start, if there is one.
+// nameByStart gives each date without a name that of the existing date with the same start, if there is one, or else of
+// one on that day whose time was still to be announced.
 func nameByStart(dates []eventspec.Date, existing []view.Event) {
 	for _, e := range existing {
 		i := slices.IndexFunc(dates, func(d eventspec.Date) bool {
 			return d.Name == "" && d.Starts.UnixMs == e.Spec.Details.Starts.UnixMs
+		})
+		if i >= 0 && !hasDate(dates, e.Name) {
+			dates[i].Name = e.Name
+		}
+	}
+	for _, e := range existing {
+		i := slices.IndexFunc(dates, func(d eventspec.Date) bool {
+			return d.Name == "" && d.Starts.AnnouncesTimeOf(e.Spec.Details.Starts)
 		})
 		if i >= 0 && !hasDate(dates, e.Name) {
 			dates[i].Name = e.Name

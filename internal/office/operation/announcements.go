@@ -62,11 +62,10 @@ func init() {
 			d := &s.Details
 			if to.Starts.UnixMilli() != d.Starts.UnixMs {
 				s.Postponed.FromMs = d.Starts.UnixMs
+				s.Postponed.FromDayOnly = d.Starts.DayOnly
 			}
 			d.Doors = eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Doors)}
-			d.Starts = eventspec.LocalTime{
-				UnixMs: holdfast.WallMs(to.Starts),
-			}
+			d.Starts = cmd.Starts
 			d.Ends = eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Ends)}
 			return c.setReturnsAfter(cmd, o)
 		}

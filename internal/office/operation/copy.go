@@ -225,6 +225,9 @@ func rescheduleSale(s *eventspec.Spec, from, to time.Time) {
 // dateLike returns a date in a time zone, whose doors and end are as far from its start as those of an event.
 func dateLike(s *eventspec.Spec, start time.Time, zone string) eventspec.Date {
 	d := &s.Details
+	if d.Starts.DayOnly { // there are no distances to keep
+		return eventspec.Date{Starts: localTime(start, zone)}
+	}
 	return eventspec.Date{
 		Doors:  localTime(shifted(d.Doors, d.Starts, start, s.TimeZone.Name), zone),
 		Starts: localTime(start, zone),
@@ -287,6 +290,11 @@ func repeatDate(c *Call, in *organizer.Repetition) (list organizer.DateList, _ e
 		date.Doors = times.Doors
 		date.Starts = times.Starts
 		date.Ends = times.Ends
+		if c.Event.Spec.Details.Starts.DayOnly {
+			if date.Starts, err = timezone.ParseStart(start.Format(time.DateOnly), c.Event.Spec.TimeZone.Name); err != nil {
+				return list, err
+			}
+		}
 		show.Dates = append(show.Dates, date)
 	}
 	if len(show.Dates) == listed {

@@ -33,6 +33,7 @@ func NewEvent(e view.Event) organizer.Event {
 	o := organizer.Event{
 		DoorsAt:      utc(d.Doors),
 		StartsAt:     utc(d.Starts),
+		DayOnly:      d.Starts.DayOnly,
 		EndsAt:       utc(d.Ends),
 		TimeZone:     e.Spec.TimeZone.Name,
 		Venue:        d.Venue.Name,

@@ -25,7 +25,7 @@ func (d *importDate) startsAt(t spreadsheet.Time) bool {
 	switch {
 	case !d.Spec.Details.Starts.IsSet():
 		return false
-	case t.HasClock:
+	case t.HasClock && !d.Spec.Details.Starts.DayOnly:
 		return t.At(starts.Location()).Equal(starts)
 	}
 	return t.Year() == starts.Year() && t.YearDay() == starts.YearDay()

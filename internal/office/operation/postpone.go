@@ -26,6 +26,7 @@ import (
 // rules change.
 type newDate struct {
 	Doors, Starts, Ends time.Time // Doors and Ends are zero unless the event has them
+	DayOnly             bool      // Starts is the beginning of a day, whose time is to be announced
 	// RefundUntil is the deadline for buyers to return their orders themselves. If zero, only the organizer can refund.
 	RefundUntil time.Time
 }
@@ -49,8 +50,12 @@ func (to newDate) command(e *view.Event, confirm bool) *command.PostponeEvent {
 			tiers = append(tiers, command.TierName{ID: tier.ID, Name: tier.Name})
 		}
 	}
+	starts := localTime(to.Starts, zone)
+	if to.DayOnly {
+		starts, _ = timezone.ParseStart(to.Starts.Format(time.DateOnly), zone) // parseNewDate has read it
+	}
 	return &command.PostponeEvent{ExpectedVersion: e.Version, Confirm: confirm, Days: days, Tiers: tiers,
-		Doors: localTime(to.Doors, zone), Starts: localTime(to.Starts, zone), Ends: localTime(to.Ends, zone),
+		Doors: localTime(to.Doors, zone), Starts: starts, Ends: localTime(to.Ends, zone),
 		RefundUntilMs: holdfast.WallMs(to.RefundUntil)}
 }
 
@@ -89,12 +94,28 @@ func localTime(t time.Time, zone string) eventspec.LocalTime {
 func parseNewDate(n organizer.Postponement, spec *eventspec.Spec, now time.Time) (to newDate, err error) {
 	zone := spec.TimeZone.Name
 	old := &spec.Details
-	if to.Starts, err = parseTime(n.Starts, zone); err != nil {
+	parsed, err := timezone.ParseStart(n.Starts, zone)
+	if err != nil {
 		return to, invalidOrder("starts", "%v", err)
 	}
-	starts := timezone.In(to.Starts.UnixMilli(), zone)
-	to.Doors = shifted(old.Doors, old.Starts, starts, zone)
-	to.Ends = shifted(old.Ends, old.Starts, starts, zone)
+	to.Starts = timeOf(parsed, zone)
+	to.DayOnly = parsed.DayOnly
+	starts := timezone.In(parsed.UnixMs, zone)
+	switch {
+	case to.DayOnly && len(spec.Days) > 0:
+		return to, invalidOrder("starts", "a festival needs the time at which its first day starts")
+	case to.DayOnly && n.Doors != "":
+		return to, invalidOrder("doors", "the start has no time yet: give it one, or leave the doors out")
+	case to.DayOnly:
+	case old.Starts.DayOnly: // its end is at no known distance from the start
+		days := daysBetween(timezone.In(old.Starts.UnixMs, zone), starts)
+		if old.Ends.IsSet() {
+			to.Ends = timezone.In(old.Ends.UnixMs, zone).AddDate(0, 0, days)
+		}
+	default:
+		to.Doors = shifted(old.Doors, old.Starts, starts, zone)
+		to.Ends = shifted(old.Ends, old.Starts, starts, zone)
+	}
 	if days := daysFrom(spec, to.Starts); len(days) > 0 {
 		if n.Ends != "" {
 			return to, invalidOrder("ends", "a festival ends with its last day: change that day's hours afterwards")
@@ -157,10 +178,14 @@ func daysBetween(from, to time.Time) int {
 // instant if the zone's rules change.
 func parseTime(text, zone string) (time.Time, error) {
 	t, err := timezone.Parse(text, zone)
+	return timeOf(t, zone), err
+}
+
+func timeOf(t eventspec.LocalTime, zone string) time.Time {
 	if t.Local == "" {
-		return time.UnixMilli(t.UnixMs).In(time.FixedZone("", 0)), err
+		return time.UnixMilli(t.UnixMs).In(time.FixedZone("", 0))
 	}
-	return timezone.In(t.UnixMs, zone), err
+	return timezone.In(t.UnixMs, zone)
 }
 
 // shifted returns the time that is as far from newStart as t is from oldStart, by the clock on the wall. So a festival
@@ -194,10 +219,13 @@ func onTheWall(t time.Time) time.Time {
 func describeDate(to newDate, zone string) string {
 	var parts []string
 	for _, f := range []struct {
-		text string
-		time time.Time
-	}{{"doors", to.Doors}, {"start", to.Starts}, {"end", to.Ends}, {"returns until", to.RefundUntil}} {
-		if !f.time.IsZero() {
+		text    string
+		time    time.Time
+		dayOnly bool
+	}{{"doors", to.Doors, false}, {"start", to.Starts, to.DayOnly}, {"end", to.Ends, false}, {"returns until", to.RefundUntil, false}} {
+		if f.dayOnly {
+			parts = append(parts, f.text+" "+f.time.Format("Mon 2006-01-02")+" (time to be announced)")
+		} else if !f.time.IsZero() {
 			parts = append(parts, f.text+" "+timezone.In(f.time.UnixMilli(), zone).Format("Mon 2006-01-02 15:04"))
 		}
 	}

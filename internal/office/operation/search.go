@@ -433,7 +433,8 @@ func (s *orderSearch) addHolders(item *organizer.FoundOrder, match *ordersearch.
 // foundOrder returns an order of the call's event as a search lists it. dates keeps the events that it reads.
 func (c *Call) foundOrder(o report.Order, dates map[holdfast.EventID]*view.Event) (organizer.FoundOrder, error) {
 	spec := &c.Event.Spec
-	item := organizer.FoundOrder{Order: c.ShowOrder(o), StartsAt: utc(spec.Details.Starts), TimeZone: spec.TimeZone.Name}
+	item := organizer.FoundOrder{Order: c.ShowOrder(o), StartsAt: utc(spec.Details.Starts), TimeZone: spec.TimeZone.Name,
+		DayOnly: spec.Details.Starts.DayOnly}
 	if len(item.Links) == 0 {
 		return item, nil
 	}

@@ -76,6 +76,7 @@ func getStatement(c *Call, in *organizer.StatementRequest) (out organizer.Statem
 			Venue: s.Details.Venue.Name, Cancelled: s.Status == eventspec.StatusCancelled, Statement: withLists(parts[i])}
 		if s.Details.Starts.IsSet() {
 			share.Starts = timezone.In(s.Details.Starts.UnixMs, s.TimeZone.Name)
+			share.DayOnly = s.Details.Starts.DayOnly
 		}
 		out.Dates = append(out.Dates, share)
 	}

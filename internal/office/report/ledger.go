@@ -55,7 +55,7 @@ func ReceiptTable(all iter.Seq2[holdfast.Receipt, error]) sheet.Table {
 			}
 			var starts any // tells the dates of a show apart
 			if !r.Starts.IsZero() {
-				starts = timezone.In(r.Starts.UnixMilli(), r.TimeZone)
+				starts = startCell(timezone.In(r.Starts.UnixMilli(), r.TimeZone), r.DayOnly)
 			}
 			shares := r.Shares
 			if len(shares) == 0 {

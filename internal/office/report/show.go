@@ -5,6 +5,7 @@ package report
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -46,8 +47,8 @@ func OpenShow(
 			for cells, err := range tables[i].Rows {
 				row := make([]any, len(all.Columns))
 				row[0] = date.Name
-				if date.Spec.Details.Starts.IsSet() {
-					row[1] = timezone.In(date.Spec.Details.Starts.UnixMs, date.Spec.TimeZone.Name)
+				if starts := date.Spec.Details.Starts; starts.IsSet() {
+					row[1] = startCell(timezone.In(starts.UnixMs, date.Spec.TimeZone.Name), starts.DayOnly)
 				}
 				for j, cell := range cells {
 					row[at[j]] = cell
@@ -100,4 +101,12 @@ func addSales(sums [][]any, row []any) [][]any {
 		}
 	}
 	return sums
+}
+
+// startCell returns the cell for an event's start. One without a time of day has only the day.
+func startCell(starts time.Time, dayOnly bool) any {
+	if dayOnly {
+		return starts.Format(time.DateOnly)
+	}
+	return starts
 }

@@ -51,7 +51,7 @@ func (line StatementLine) Texts(columns int) []string {
 func DateLabel(d *organizer.StatementDate) string {
 	label := d.Event
 	if !d.Starts.IsZero() {
-		label = d.Starts.Format("Mon 2 Jan 2006, 15:04")
+		label = eventinfo.ShortStart(d.Starts, d.DayOnly, "Mon 2 Jan 2006")
 	}
 	if place := (eventspec.Venue{Name: d.Venue, City: d.City}).ShortName(); place != "" {
 		label += " · " + place
@@ -290,7 +290,7 @@ func StatementTable(s *organizer.Statement) sheet.Table {
 	for i, d := range s.Dates {
 		var starts any
 		if !d.Starts.IsZero() {
-			starts = d.Starts
+			starts = startCell(d.Starts, d.DayOnly)
 		}
 		add(ofDate(s, i), d.Event, starts, d.City, d.Venue, map[bool]string{true: "cancelled"}[d.Cancelled])
 	}

@@ -118,6 +118,7 @@ func Any(t *rapid.T) eventspec.Spec {
 			FromMs:        from,
 			RefundUntilMs: rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "refunds"),
 			FirstMs:       rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "first start"),
+			FromDayOnly:   from%2 == 0,
 		}
 	}
 	s.Personalized = rapid.Bool().Draw(t, "personalized")

@@ -39,7 +39,9 @@ type MyDateResponse struct {
 	Name     string `json:"name"`
 	Title    string `json:"title"`
 	StartsMs int64  `json:"starts_ms,omitempty"`
-	Past     bool   `json:"past"`
+	// The time of day is still to be announced, and the start is the beginning of the day.
+	DayOnly bool `json:"day_only,omitempty"`
+	Past    bool `json:"past"`
 	// It is missing for a past date, and once the answer has 100. Ask for such a date by itself.
 	Orders []MyOrderResponse `json:"orders,omitempty"`
 	Skip   int               `json:"skip,omitempty"` // the date has more orders: ask for it with this value
@@ -141,7 +143,7 @@ func (s *Service) getMyTickets(r *server.Request, c signin.Customer, organizatio
 	}
 	for _, date := range dates {
 		shown := MyDateResponse{Event: date.ID.String(), Name: date.Name, Title: cmp.Or(date.Title, date.Name),
-			StartsMs: date.StartsMs, Past: date.isPast, Skip: date.next}
+			StartsMs: date.StartsMs, DayOnly: date.DayOnly, Past: date.isPast, Skip: date.next}
 		for _, link := range date.links {
 			order, err := s.myOrderResponse(date.request, link)
 			if err != nil {

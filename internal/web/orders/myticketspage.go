@@ -115,7 +115,7 @@ func (d *myDate) label(p *server.PageRequest) string {
 	if d.StartsMs == 0 {
 		return title
 	}
-	return title + " · " + p.Locale.Date(timezone.In(d.StartsMs, d.TimeZone))
+	return title + " · " + p.Locale.Start(timezone.In(d.StartsMs, d.TimeZone), d.DayOnly)
 }
 
 func (d *myDate) path(skip int) string {

@@ -67,7 +67,7 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 	head.Free = spec.IsFree()
 	head.Vouchers = spec.Vouchers.Enabled
 	head.Cancelled = spec.Status == eventspec.StatusCancelled
-	head.PostponedFrom = eventinfo.Date(spec.Postponed.FromMs, spec, p.Locale)
+	head.PostponedFrom = eventinfo.Start(spec.Postponed.From(), spec.TimeZone.Name, p.Locale)
 	if image := spec.Details.Poster(); image.Width > 0 {
 		head.Image = &page.Image{
 			URL:    eventinfo.ImagePath(spec),

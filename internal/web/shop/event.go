@@ -81,6 +81,8 @@ type DetailsResponse struct {
 	StartsAt   string   `json:"starts_at,omitempty" jsonschema:"format=date-time"`
 	EndsAt     string   `json:"ends_at,omitempty" jsonschema:"format=date-time"`
 	Performers []string `json:"performers,omitempty"`
+	// The time of day is still to be announced, and the start is the beginning of the day.
+	DayOnly bool `json:"day_only,omitempty"`
 }
 
 func newDetailsResponse(spec *eventspec.Spec) *DetailsResponse {
@@ -103,6 +105,7 @@ func newDetailsResponse(spec *eventspec.Spec) *DetailsResponse {
 		TimeZone:    spec.TimeZone.Name,
 		DoorsAt:     at(d.Doors),
 		StartsAt:    at(d.Starts),
+		DayOnly:     d.Starts.DayOnly,
 		EndsAt:      at(d.Ends),
 		Performers:  d.Performers,
 	}

@@ -28,6 +28,8 @@ type eventSummaryResponse struct {
 	Name     string `json:"name"`
 	Title    string `json:"title"`
 	StartsMs int64  `json:"starts_ms,omitempty"`
+	// The time of day is still to be announced, and the start is the beginning of the day.
+	DayOnly bool `json:"day_only,omitempty"`
 }
 
 // listCursor names the event after which a page begins. That event may have ended since.
@@ -68,7 +70,7 @@ func (s *Service) listEvents(r *server.Request) error {
 	}
 	for _, e := range events {
 		out.Events = append(out.Events,
-			eventSummaryResponse{ID: e.ID.String(), Name: e.Name, Title: e.Title, StartsMs: e.StartsMs})
+			eventSummaryResponse{ID: e.ID.String(), Name: e.Name, Title: e.Title, StartsMs: e.StartsMs, DayOnly: e.DayOnly})
 	}
 	return r.JSON(http.StatusOK, out)
 }
