@@ -153,6 +153,7 @@ func (s *entrySearch) award(index uint32) {
 		b.countAward(seat)
 	}
 	if entry.State == entryWaiting && m.mayOffer(pathBallotWin, d.event, &entry) && m.planStillHolds(d.event) {
+		m.repriceForGames(d.event)
 		hold := m.state.holds.Edit(s.offer(d.event, slot, entryWon))
 		hold.TermsVersion = min(hold.TermsVersion, d.seatingPlan.termsVersion)
 	}

@@ -173,6 +173,11 @@ func (s *state) usesLimitOf(r *gateRequest, g holdfast.Group, p *purchaseRecord)
 	return p.Traits[holdfast.ConfirmedMailbox] == g.Trait
 }
 
+// countsOn reports whether a purchase of the show counts against the limits of e: see ticketsOnOtherDates.
+func (s *state) countsOn(e *event, p *purchaseRecord) bool {
+	return e.season == nil || s.dateOf(p.First) == e
+}
+
 // exceedsLimit applies the limit per person to one mailbox or card. As a hold keeps what it has when the limit is lowered, a
 // person's only order always passes.
 func (m *Machine) exceedsLimit(e *event, r *gateRequest, g holdfast.Group) bool {
@@ -194,7 +199,7 @@ func (m *Machine) exceedsLimit(e *event, r *gateRequest, g holdfast.Group) bool 
 		others = m.state.ticketsInPurchase(&owned, r.order)
 	}
 	for p := range m.purchasesWithTrait(e, g) {
-		if p.First != owned.First && m.state.usesLimitOf(r, g, p) {
+		if p.First != owned.First && m.state.usesLimitOf(r, g, p) && m.state.countsOn(e, p) {
 			others += m.state.ticketsInPurchase(p, 0)
 		}
 	}
@@ -209,7 +214,7 @@ func (m *Machine) exceedsTierLimit(e *event, r *gateRequest, g holdfast.Group) b
 		orders = s.ordersOfPurchase(s.orders.At(r.order))
 	}
 	for p := range m.purchasesWithTrait(e, g) {
-		if !slices.Contains(orders, p.First) && s.usesLimitOf(r, g, p) {
+		if !slices.Contains(orders, p.First) && s.usesLimitOf(r, g, p) && s.countsOn(e, p) {
 			orders = append(orders, s.ordersOfPurchase(s.orders.At(p.First))...)
 		}
 	}

@@ -26,6 +26,7 @@ func (m *Machine) Check() []Violation {
 	c.checkDerived()
 	c.checkTransfers()
 	c.checkShows()
+	c.checkSeasons()
 	c.checkPurchases()
 	c.checkDedupTable()
 	c.require(c.state.audit.IndexesAreRight(), RuleIndex, "the indexes of the audit log are wrong")

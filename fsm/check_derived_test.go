@@ -41,7 +41,7 @@ func TestEveryFieldIsStoredDerivedOrScratch(t *testing.T) {
 	e.overrides = &dateRecord{}
 
 	isNoticed := map[string]bool{"state.limits": true} // it comes from Config
-	for _, m := range []*Machine{sold, drawn.m, queued.m, runRandomQueuePayments(t, 2, 100).m} {
+	for _, m := range []*Machine{sold, drawn.m, queued.m, newClub(t).m, runRandomQueuePayments(t, 2, 100).m} {
 		before := storedBytes(m)
 		changesSnapshot := func() bool { return !bytes.Equal(storedBytes(m), before) }
 		differsFromRebuild := func() bool { return m.differencesFromRebuild() != nil }

@@ -59,7 +59,7 @@ func (e *event) seatsAtPriceOf(unit holdfast.SeatIndex) (limit uint32) {
 	tier := e.units.Tier(unit)
 	priceType := e.units.PriceType(unit)
 	price := e.units.Price(unit)
-	if price == e.spec.NormalPrice(tier, priceType) || e.spec.MayChoosePrice(tier, priceType, price) {
+	if price == e.priceForGames(unit, e.spec.NormalPrice(tier, priceType)) || e.spec.MayChoosePrice(tier, priceType, price) {
 		return math.MaxUint32
 	}
 	for _, step := range e.spec.Prices.Steps {

@@ -85,7 +85,7 @@ func (c *checker) checkUnits() {
 		for unit := range holdfast.SeatIndex(e.units.Len()) {
 			s := e.units.State(unit)
 			holder := e.units.Owner(unit)
-			if s >= holdfast.SeatStateCount || belongsToHold(s) != (holder != 0) {
+			if s >= holdfast.SeatStateCount || (belongsToHold(s) && !e.units.IsMarked(unit)) != (holder != 0) {
 				c.require(false, RuleOwner,
 					"%s: unit %d is %s with owner %d", e.id, unit, s, holder)
 			}

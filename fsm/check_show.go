@@ -12,7 +12,7 @@ func (c *checker) checkShows() {
 		return
 	}
 	for slot, h := range c.state.holds.All() {
-		if e := c.state.events[h.Event]; len(e.otherDates) > 0 && h.TermsVersion == e.termsVersion &&
+		if e := c.state.events[h.Event]; len(e.otherDates) > 0 && e.season == nil && h.TermsVersion == e.termsVersion &&
 			e.termsVersion != math.MaxUint16 {
 			c.checkSharedLimits(e, slot)
 		}
@@ -40,7 +40,7 @@ func (c *checker) checkSharedLimits(e *event, slot holdSlot) {
 		if date.rules.SeatsPerBuyer == 0 || uint32(date.rules.SeatsPerBuyer) > limit {
 			limit = 0
 		}
-		if other := c.findBuyer(date, buyer.ID); other != 0 {
+		if other := c.findBuyer(date, buyer.ID); other != 0 && date.season == nil { // a season has its own limit
 			tickets += s.buyers.At(other).Tickets
 		}
 		if codeSlot == 0 {

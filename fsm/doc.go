@@ -47,6 +47,7 @@
 //	machine    stored and derived state, Apply and its table of commands, idempotency, schedules, the audit log
 //	event      creating, updating, postponing and cancelling; sale phases, blocked seats; offloading, migration
 //	show       what the dates of a show share, and what each overrides
+//	season     an event whose tickets are for several dates: its games, the marks on their seats, shares
 //	queue      the waiting room: joining, the draw, admission, sessions
 //	ballot     entries, the draw, offers to winners, the public record
 //	waitlist   entries, and offers of returned seats

@@ -66,6 +66,9 @@ func (m *Machine) addEvent(id holdfast.EventID, spec *eventspec.Spec) *event {
 	e := &event{id: id, version: 1, spec: spec, termsVersion: 1}
 	e.index = eventIndex(len(m.state.events))
 	e.phaseIndex = spec.PhaseAt(m.state.wallMs)
+	if spec.IsSeason() {
+		e.season = &season{}
+	}
 	e.setRules()
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))
 	m.state.events = append(m.state.events, e)
@@ -104,6 +107,7 @@ func (m *Machine) setSpec(e *event, spec *eventspec.Spec) {
 
 // announce tells watchers about the event's new spec, and makes the changes that are due under it.
 func (m *Machine) announce(e *event) {
+	m.noteSeasons(e)
 	m.markOffersDue(e)
 	m.queueOffersBehind(e)
 	m.publishEventChange(e)

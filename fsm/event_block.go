@@ -38,7 +38,7 @@ func (m *Machine) block(c *command.Block) holdfast.Outcome {
 	}
 
 	for _, unit := range c.Seats {
-		if e.units.State(unit) == from {
+		if e.units.OwnState(unit) == from {
 			m.transitionUnit(e, unit, from, to, 0)
 		}
 	}

@@ -28,16 +28,20 @@ func (s *state) datesToCancel(e *event, allDates bool) []*event {
 // cancelEvent cancels all its dates for good, or none.
 func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome {
 	dates := slices.DeleteFunc(m.state.datesToCancel(e, c.AllDates), (*event).isCancelled)
+	played := m.state.checkCancellation(e)
+	hasOrders := func(date *event) bool { return len(date.orders) > 0 || m.state.hasSeasonOrders(date) }
 	switch {
 	case len(dates) == 0:
 		return holdfast.OK
+	case played != nil:
+		return e.refuse(c, played)
 	case e.spec.Vouchers.Enabled:
 		return e.refuse(c, conflict("status", "a voucher shop cannot be cancelled, because its vouchers stay valid: pause its sale"))
 	case e.spec.Status == eventspec.StatusDraft:
 		return e.refuse(c, conflict("status", "the event is a draft that buyers have not seen: delete it instead"))
 	case c.AllDates && e.spec.IsOver(m.state.wallMs):
 		return e.refuse(c, conflict("all-dates", "this date is over, and would be refunded too: name a coming date of the show"))
-	case !c.Confirm && slices.ContainsFunc(dates, func(date *event) bool { return len(date.orders) > 0 }):
+	case !c.Confirm && slices.ContainsFunc(dates, hasOrders):
 		text := "all their orders are refunded"
 		if e.scans.Len() > 0 {
 			text += ", including checked-in tickets"

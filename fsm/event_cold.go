@@ -227,6 +227,7 @@ func (date *coldDate) fields(c *wire.Codec) {
 	wire.Uint(c, 12, &date.problems.openInvoices)
 	wire.Int(c, 13, &date.problems.invoicesDueMs)
 	wire.Text(c, 14, &date.ShowTitle)
+	c.Bool(15, &date.IsSeason)
 	c.Bool(18, &date.DayOnly)
 	c.Group(20, func() { date.attendees.fields(c) })
 }

@@ -22,6 +22,7 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	if len(e.orders) == 0 {
 		return impacts
 	}
+	impacts = append(impacts, e.impactsOfAddedGames(next)...)
 	add := func(applies bool, field string, notice holdfast.NotificationReason, format string, args ...any) {
 		if applies {
 			impacts = append(impacts, view.Impact{Field: field, Text: fmt.Sprintf(format, args...), Notice: notice})

@@ -367,7 +367,7 @@ func (m *Machine) blockKeptOff(e *event, old *eventspec.Spec, toBlock map[seatKe
 		}
 	}
 	for _, unit := range slices.Backward(units) {
-		if e.units.State(unit) != holdfast.Available {
+		if e.units.OwnState(unit) != holdfast.Available {
 			continue
 		}
 		at, _ := layout.SeatLocation(unit)

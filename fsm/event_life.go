@@ -50,6 +50,8 @@ func (m *Machine) publishEvent(e *event, c *command.PublishEvent) holdfast.Outco
 		return holdfast.OK
 	case e.spec.Status == eventspec.StatusCancelled:
 		return e.refuse(c, conflict("status", "the event is cancelled"))
+	case e.season != nil && !e.season.isComplete:
+		return e.refuse(c, conflict("games", "the season lacks one of its games: apply the show's file again"))
 	case len(missing) > 0:
 		return e.refuse(c, invalid(missing[0], "buyers need to know %s: add this to the event's file and apply it",
 			strings.Join(missing, ", ")))
@@ -100,6 +102,8 @@ func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
 	case e.spec.IsRehearsal():
 		m.deleteRehearsal(e)
 		return holdfast.OK
+	case m.state.seasonHasBuyers(e):
+		return e.refuse(c, conflict("status", "buyers have season tickets for this date: publish and cancel it instead"))
 	case !m.isUnused(e) || e.spec.Published(e.saleState, holdfast.QueueUnopened):
 		return e.refuse(c, conflict("status",
 			"only drafts can be deleted, and buyers may have seen this event; close its sale instead"))
@@ -114,6 +118,11 @@ func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
 	e.topicRecords = topicRecords{Refusals: e.Refusals, Cashiers: e.Cashiers} // its scans stay, and name their authors
 	e.indexExternal()
 	m.state.touchRecord(e)
+	if e.season != nil {
+		m.state.unlinkGames(e)
+		e.season = nil
+		e.sharesSeats = false
+	}
 	e.show = nil
 	e.overrides = nil
 	show := e.spec.ShowKey()

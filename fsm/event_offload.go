@@ -402,6 +402,9 @@ func (m *Machine) PublicPart() (part *Machine, sizeBytes int) {
 		date.scans = container.Slab[scanSlot, scanRecord]{}
 		date.scanByID = container.Index[scanSlot]{}
 		date.ballots = nil
+		if e.season != nil {
+			date.season = &season{Games: e.season.Games, Open: e.season.Open, seasonDerived: e.season.seasonDerived}
+		}
 		date.changes = nil
 		date.waitlistByMailbox = nil
 		date.purchasesByTrait = traitIndex{}

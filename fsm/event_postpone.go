@@ -78,6 +78,8 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 	earlier := plan.postponements[:len(plan.postponements)-1]
 	latest := plan.postponements[len(earlier)]
 	switch {
+	case e.season != nil:
+		return e.refuse(c, conflict("starts", "a season lasts from its first game to its last: postpone a game"))
 	case old.Status == eventspec.StatusDraft:
 		return e.refuse(c, conflict("starts", "the event is a draft: change the date in its file instead"))
 	case old.Status == eventspec.StatusCancelled:
@@ -93,13 +95,14 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 	if r == nil && !eventspec.Equal(written.SaleTimes(), next.SaleTimes()) {
 		r = refusalOf(holdfast.EventInvalid, written.CheckStructure())
 	}
+	r = cmp.Or(r, m.state.checkNewStart(e, &next))
 	switch {
 	case r != nil:
 		return e.refuse(c, r)
 	case len(earlier) > postponementsMax:
 		return e.refuse(c,
 			invalid("refund-until", "%d earlier deadlines are still running: choose a later one", len(earlier)))
-	case len(e.orders) > 0 && !c.Confirm:
+	case (len(e.orders) > 0 || m.state.hasSeasonOrders(e)) && !c.Confirm:
 		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "starts", Text: "they are for another date"}}))
 	}
 

@@ -135,7 +135,7 @@ func (e *event) standingStatesAfter(u *update) map[holdfast.SectionIndex][]holdf
 			unit := r.First + holdfast.SeatIndex(i)
 			state, isChanged := changes[unit]
 			if !isChanged {
-				state = e.units.State(unit)
+				state = e.units.OwnState(unit)
 			}
 			states[r.At.Section] = append(states[r.At.Section], state)
 		}

@@ -127,7 +127,7 @@ func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
 		return u
 	}
 	for _, check := range []func(*event, *update) *explanation{
-		m.checkDetails, m.planSeats, m.checkDays, m.checkRoomForAllocations, m.checkLocked, m.checkBallots,
+		m.checkSeasonUpdate, m.checkDetails, m.planSeats, m.checkDays, m.checkRoomForAllocations, m.checkLocked, m.checkBallots,
 		m.checkLetterheads, m.planCodes,
 	} {
 		u.refusal = check(e, u)
@@ -155,6 +155,11 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 	*next = next.AsNew()
 	next.Status = old.Status
 	next.Postponed = old.Postponed
+	if old.IsSeason() && next.IsSeason() { // see followGames
+		next.Details.Doors = old.Details.Doors
+		next.Details.Starts = old.Details.Starts
+		next.Details.Ends = old.Details.Ends
+	}
 	m.keepPastTimes(e, next)
 	switch {
 	case next.Name != old.Name:
@@ -239,7 +244,7 @@ func refusalOf(outcome holdfast.Outcome, err error) *explanation {
 // isUnused reports whether nothing refers to the event's seats, apart from blocks and access codes.
 func (m *Machine) isUnused(e *event) bool {
 	return e.saleState == holdfast.SaleDraft && e.queue == nil && len(e.waitlist) == 0 && e.holdCount == 0 &&
-		len(e.orders) == 0 && !m.hasPayments(e) && !m.usesBallot(e) && !m.isImporting(e)
+		len(e.orders) == 0 && !m.hasPayments(e) && !m.usesBallot(e) && !m.isImporting(e) && !m.state.seasonHasBuyers(e)
 }
 
 // checkDetails refuses to remove what buyers need to know, and to change the date without a postponement.
@@ -260,7 +265,7 @@ func (m *Machine) checkDetails(e *event, u *update) *explanation {
 		return nil // a festival gains or loses a day, or hours
 	case e.spec.Postponed.FromMs != 0:
 		return conflict("starts", "the event was postponed: keep its new date, also in its file, or postpone it again")
-	case len(e.orders) > 0:
+	case len(e.orders) > 0, e.spec.Status != eventspec.StatusDraft && m.state.hasSeasonOrders(e):
 		return conflict("starts", "buyers have tickets for another date: postpone the event, which notifies them")
 	}
 	return nil
@@ -351,6 +356,9 @@ func (m *Machine) applyUpdate(e *event, u *update) {
 	e.renameRemovedBlocks(u.renamed)
 	if u.fromScratch {
 		e.units = seating.Inventory{}
+	}
+	if u.fromScratch && e.season != nil {
+		e.season.pools = nil // until settleSeasons has found them again
 	}
 	if u.renumberCodes != nil {
 		u.renumberCodes()

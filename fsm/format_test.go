@@ -25,6 +25,8 @@ func releasedSnapshot(t testing.TB) []byte {
 // withoutLaterFields removes the fields that answers have gained since v0.1.0, if they are zero.
 var withoutLaterFields = strings.NewReplacer(
 	" HasAccount:false", "",
+	" Season:{Games:[] Allocation:}", "", " Season:<nil>", "", " PriceClass:", "",
+	" Games:[] Seasons:[] SeasonSeats:{Available:0 Held:0 Paying:0 Sold:0 Blocked:0}", "",
 	" DonationMinor:0", "", " DonatedMinor:0", "", " Donations:{MaxMinor:0 Purpose:}", "",
 	" Vouchers:{Enabled:false ValidMonths:0}", "", " Voucher:<nil>", "",
 	" Voucher:"+holdfast.TicketID{}.String()+" VoucherUse:"+fmt.Sprint(holdfast.VoucherUseID{}), "",

@@ -170,7 +170,7 @@ func (m *Machine) scatterSeed(e *event) uint64 {
 
 // needsSealedSeats reports whether the selections ask for tickets while a ballot has sealed the seating plan. Add-ons stay on sale.
 func (m *Machine) needsSealedSeats(e *event, selections []command.SeatSelection) bool {
-	return m.state.isSealed(e) && seating.SelectedTickets(selections) > 0
+	return (m.state.isSealed(e) || e.sharesSeats && m.state.sharesSealedSeats(e)) && seating.SelectedTickets(selections) > 0
 }
 
 // saleTimeMs returns the wall-clock time that decides what the event sells, and at which prices.
@@ -305,6 +305,9 @@ func (m *Machine) pricePlan(e *event) {
 				taken = e.units.TakenInTier(tier) - e.countTier(p.before, tier) + p.countPricedBefore(e, i, tier)
 			}
 			p.prices[i] = e.spec.Price(tier, p.types[i], m.saleTimeMs(e), taken)
+			if e.season != nil {
+				p.prices[i] = e.priceForGames(unit, p.prices[i])
+			}
 		} else {
 			p.prices[i] = e.units.Price(unit)
 		}

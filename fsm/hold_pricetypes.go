@@ -73,7 +73,7 @@ func (m *Machine) typePrices(e *event, units []holdfast.SeatIndex) [][]int64 {
 		for t := range holdfast.PriceTypeIndex(e.priceTypeCount) {
 			price := e.units.Price(unit)
 			if t != e.units.PriceType(unit) {
-				price = e.spec.Price(tier, t, m.state.wallMs, others)
+				price = e.priceForGames(unit, e.spec.Price(tier, t, m.state.wallMs, others))
 			}
 			all[i] = append(all[i], e.spec.FullPrice(tier, price))
 		}

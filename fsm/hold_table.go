@@ -147,7 +147,7 @@ func (m *Machine) transitionUnits(e *event, slot holdSlot, from, to holdfast.Sea
 	invariant.Require(unit == NoSeat, "a hold has more units than its count")
 }
 
-// transitionUnit changes the state of one unit and tells watchers. slot is the hold that takes, keeps or gives up the
+// transitionUnit changes the state of one unit, tells watchers, and keeps seasons and their games in step. slot is the hold that takes, keeps or gives up the
 // unit, or 0 for blocking and unblocking.
 func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to holdfast.SeatState, slot holdSlot) {
 	e.units.Transition(unit, from, to, slot)
@@ -172,6 +172,9 @@ func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to hol
 		State:    to,
 		Sale:     e.saleState,
 	})
+	if e.sharesSeats {
+		m.spreadTransition(e, unit, from, to, slot)
+	}
 }
 
 // unitsOf appends the hold's seats and add-ons to the given slice, in the order in which they were assigned.

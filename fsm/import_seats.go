@@ -102,7 +102,7 @@ func (d *dateRun) keep(unit holdfast.SeatIndex) {
 }
 
 func (d *dateRun) release(unit holdfast.SeatIndex) {
-	if int(unit) < d.e.units.Len() && d.e.units.State(unit) == holdfast.Blocked && d.mayUnblock(unit) {
+	if int(unit) < d.e.units.Len() && d.e.units.OwnState(unit) == holdfast.Blocked && d.mayUnblock(unit) {
 		d.m.transitionUnit(d.e, unit, holdfast.Blocked, holdfast.Available, 0)
 	}
 }
@@ -137,6 +137,9 @@ func (d *dateRun) claim(line *command.ImportLine, with, givenUp []holdfast.SeatI
 	if slices.Contains(with, unit) {
 		return 0, query.ImportSeatSold
 	}
+	if !d.m.fitsGames(d.e, append(slices.Clip(with), unit)) {
+		return 0, query.ImportSeatSold
+	}
 	if d.e.units.CheckDays(append(slices.Clip(with), unit), givenUp) != holdfast.OK {
 		return 0, query.ImportSoldOut
 	}
@@ -158,6 +161,8 @@ func (d *dateRun) obstacleOn(unit holdfast.SeatIndex) query.ImportRefusal {
 		return query.ImportMisfit
 	case !belongsToHold(state):
 		return 0
+	case d.e.units.IsMarked(unit):
+		return query.ImportSeatInBasket
 	}
 	switch h := s.holds.At(d.e.units.Owner(unit)); {
 	case s.expectedOf(h) != nil:
@@ -215,7 +220,7 @@ func (d *dateRun) places() map[placeKind][]holdfast.SeatIndex {
 }
 
 func (d *dateRun) listPlace(unit holdfast.SeatIndex) {
-	if d.keptPlaces != nil && int(unit) < d.e.units.Len() && d.isGeneral(unit) && d.e.units.State(unit) == holdfast.Blocked {
+	if d.keptPlaces != nil && int(unit) < d.e.units.Len() && d.isGeneral(unit) && d.e.units.OwnState(unit) == holdfast.Blocked {
 		kind := d.kindOf(unit, d.e.units.Allocation(unit))
 		d.keptPlaces[kind] = append(d.keptPlaces[kind], unit)
 	}
@@ -232,7 +237,7 @@ const (
 // take makes a claimed unit available to its ticket.
 func (d *dateRun) take(unit holdfast.SeatIndex) (origin seatOrigin) {
 	units := &d.e.units
-	isBlocked := units.State(unit) == holdfast.Blocked
+	isBlocked := units.OwnState(unit) == holdfast.Blocked
 	switch {
 	case isBlocked && !d.Kept.has(uint32(unit)):
 		origin = wasBlocked
@@ -282,7 +287,7 @@ func (d *dateRun) enlargeShare() {
 	}
 	// Staff can have unblocked a seat meanwhile.
 	seats = slices.DeleteFunc(seats, func(unit holdfast.SeatIndex) bool {
-		return int(unit) >= d.e.units.Len() || d.e.units.State(unit) != holdfast.Blocked
+		return int(unit) >= d.e.units.Len() || d.e.units.OwnState(unit) != holdfast.Blocked
 	})
 	share := d.Terms.Allocation
 	if int(share) <= len(d.e.spec.Allocations) && d.m.moveToAllocation(d.e, seats, d.e.spec.AllocationName(share)) == nil {
@@ -320,10 +325,13 @@ func (d *dateRun) sellSeats(order orderSlot) {
 			m.transitionUnit(d.e, t.Seat, holdfast.Held, holdfast.Sold, hold)
 		}
 	}
+	m.moveSeasonTickets(d.e, order)
 	m.orderChanged(order)
 }
 
-func (t *importedTicket) mayTrade() bool { return !t.Ended && !t.IsReseatedHere() && !t.isAddOn }
+func (t *importedTicket) mayTrade() bool {
+	return !t.Ended && !t.IsReseatedHere() && !t.isAddOn && t.e.takesAllGames(t.Seat)
+}
 
 // tradeSeats tells nobody: both tickets are displaced until their own lines are executed.
 func (d *dateRun) tradeSeats(a, b *importedTicket) {

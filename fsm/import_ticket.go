@@ -89,7 +89,7 @@ func (d *dateRun) findRecord(id string) (record externalRecord, isKnown bool) {
 // ticketOn returns the ticket that has a unit, if that is an imported one.
 func (d *dateRun) ticketOn(unit holdfast.SeatIndex) (_ importedTicket, isImported bool) {
 	s := &d.m.state
-	if d.e.units.State(unit) != holdfast.Sold {
+	if d.e.units.State(unit) != holdfast.Sold || d.e.units.IsMarked(unit) {
 		return importedTicket{}, false
 	}
 	o := s.orders.At(s.holds.At(d.e.units.Owner(unit)).Order)

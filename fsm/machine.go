@@ -71,6 +71,7 @@ type machineScratch struct {
 	eventsWithOffersDue []*event              // events with available units to offer to their waitlist
 	unmetWishes         map[waitlistWish]bool // waitlist wishes that the available units could not satisfy
 	activatedEffects    []effectSlot          // returned by delayedEffects
+	seasonsDue          []*event              // see noteSeasons
 	resalesDue          []resaleSeat          // returned seats that the current command may have sold
 }
 

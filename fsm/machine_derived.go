@@ -85,6 +85,9 @@ type eventDerived struct {
 
 	otherDates []eventIndex // of its show, in the order of their ids: see linkDates
 
+	seasons     []*gameLink // those of which it is a game, by their index; replaced, never changed
+	sharesSeats bool        // it is a season or a game
+
 	// The event's records: see read_byevent.go. A StateView shares the slices, so only append to them.
 	orders   []orderSlot   // in the order of sale
 	changes  []orderChange // sorted by number: see order_feed.go
@@ -244,6 +247,11 @@ func (m *Machine) rebuildEvents(first int) {
 	}
 	for _, e := range s.events {
 		m.linkDates(e)
+	}
+	for _, e := range s.events[first:] {
+		if e.season != nil {
+			m.linkGames(e)
+		}
 	}
 }
 

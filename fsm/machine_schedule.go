@@ -14,6 +14,9 @@ func (m *Machine) applySchedule(e *event) {
 	m.applyPhase(e)
 	m.advanceBallots(e)
 	m.remindOfVouchers(e)
+	if e.season != nil && isDue(e.season.nextGameMs, m.state.wallMs) {
+		m.noteSeasons(e)
+	}
 	if e.spec.Status == eventspec.StatusDraft {
 		return
 	}
@@ -34,15 +37,19 @@ func (m *Machine) applySchedule(e *event) {
 // nextScheduledMs returns the wall-clock time of the event's next scheduled change, such as the opening of its queue.
 // It returns 0 if nothing is scheduled.
 func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {
-	if e.spec.Status == eventspec.StatusDraft {
-		return e.spec.NextChangeMs(nowMs)
-	}
 	rules := &e.queueSpec
 	q := e.queue
 	consider := func(when int64) {
 		if when != 0 && (earliestMs == 0 || when < earliestMs) {
 			earliestMs = when
 		}
+	}
+	if e.season != nil {
+		consider(e.season.nextGameMs)
+	}
+	consider(e.spec.NextChangeMs(nowMs))
+	if e.spec.Status == eventspec.StatusDraft {
+		return earliestMs
 	}
 	if q != nil && q.state == holdfast.QueueUnopened {
 		consider(rules.OpensMs)
@@ -57,7 +64,6 @@ func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {
 		consider(e.endMs())
 	}
 	consider(e.NextReminderMs)
-	consider(e.spec.NextChangeMs(nowMs))
 	return earliestMs
 }
 
@@ -79,5 +85,6 @@ func (m *Machine) applyDueSchedules() {
 	for _, e := range m.state.events {
 		m.applySchedule(e)
 	}
+	m.settleSeasons()
 	m.updateNextScheduled()
 }

@@ -142,6 +142,7 @@ func (s *eventRecords) freezeRecords(pin *container.Pin, events []*event) eventR
 		frozen := *e
 		frozen.units = e.units.Freeze(pin)
 		frozen.queue = e.queue.freeze(pin)
+		frozen.season = e.season.freeze(pin)
 		frozen.waitlist = slices.Clone(e.waitlist)
 		frozen.scans = container.FreezeSlab(&e.scans, pin)
 		frozen.ballots = freezeBallots(e.ballots, pin)
@@ -337,6 +338,8 @@ type event struct {
 	overrides *dateRecord
 
 	units seating.Inventory // each unit's state and the hold that owns it
+
+	season *season // nil unless spec is that of a season
 
 	scans container.Slab[scanSlot, scanRecord] // in the order of arrival
 

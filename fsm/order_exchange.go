@@ -71,6 +71,9 @@ func (m *Machine) findOrderToChange(e *event, c *command.OrderChange, byStaff bo
 	if h.State != holdfast.HoldSold || h.Event != e.index && !slices.Contains(e.otherDates, h.Event) {
 		return r, holdfast.OrderUnknown
 	}
+	if h.Event != e.index && (e.season != nil || m.state.events[h.Event].season != nil) {
+		return r, holdfast.ChangeNotAllowed
+	}
 	r.order = h.Order
 	for _, number := range c.Tickets {
 		r.tickets.add(ticketAt(number - 1))
@@ -83,7 +86,8 @@ func (m *Machine) findOrderToChange(e *event, c *command.OrderChange, byStaff bo
 
 // checkExchange returns OK if the order can take another change, and can give up these tickets in it.
 func (s *state) checkExchange(o *orderRecord, tickets ticketSet) holdfast.Outcome {
-	if s.eventOf(o).spec.Vouchers.Enabled {
+	// A season ticket would be credited in full, although some of its games may be over or detached.
+	if s.eventOf(o).spec.Vouchers.Enabled || s.eventOf(o).season != nil && !tickets.isEmpty() {
 		return holdfast.ChangeNotAllowed
 	}
 	details := s.detailsOf(o)

@@ -28,7 +28,7 @@ func (m *Machine) importOrder(e *event, c *command.ImportOrder) holdfast.Outcome
 		return outcome
 	}
 	for _, unit := range units {
-		if e.units.State(unit) == holdfast.Blocked {
+		if e.units.OwnState(unit) == holdfast.Blocked {
 			m.transitionUnit(e, unit, holdfast.Blocked, holdfast.Available, 0)
 		} else if basket := e.units.Owner(unit); basket != 0 {
 			m.endHold(basket, holdfast.HoldReleased)
@@ -167,9 +167,10 @@ func (m *Machine) pickImportedUnits(e *event, c *command.ImportOrder) (units []h
 		return nil, outcome
 	}
 	var freed []holdfast.SeatIndex
+	fitsGames := m.fitsGames(e, units)
 	for _, unit := range units {
 		switch state := e.units.State(unit); {
-		case state == holdfast.Sold, m.resales[resaleSeat{e.index, unit}] != 0:
+		case state == holdfast.Sold, m.resales[resaleSeat{e.index, unit}] != 0, e.units.IsMarked(unit), !fitsGames:
 			return nil, e.refuse(c, &explanation{outcome: holdfast.SeatTaken, Field: "seat", Reason: "it is sold here",
 				Seats: []holdfast.SeatIndex{unit}})
 		case state == holdfast.Blocked && !e.units.CanUnblock(e.spec, []holdfast.SeatIndex{unit}):

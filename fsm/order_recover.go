@@ -107,7 +107,7 @@ func (e *event) parseSaleRecord(b []byte) (p lostSale, ok bool) {
 
 // recoverSale makes the order of a captured payment that the shard does not know, while sales are suspended after a
 // restore. The order gets the id, seats and prices that it had, so the buyer's link and tickets work again. The rules
-// for new holds do not apply, because the buyer has passed them once. It returns false and changes nothing if a seat is
+// for new holds do not apply, because the buyer has passed them once. It returns false and makes no order if a seat is
 // sold or blocked, a day is full, or the amount is not the one that the sale costs.
 func (m *Machine) recoverSale(e *event, c *command.ReportUnmatchedPayment) bool {
 	if !m.state.pausedAfterRestore || !c.Captured || e.Life.Over || e.spec.Status == eventspec.StatusCancelled ||
@@ -144,7 +144,7 @@ func (m *Machine) recoverSale(e *event, c *command.ReportUnmatchedPayment) bool 
 	}
 	p.Traits[holdfast.Card] = c.Card
 	for _, unit := range bought.units {
-		if e.units.State(unit) == holdfast.Blocked {
+		if e.units.OwnState(unit) == holdfast.Blocked {
 			return false
 		}
 		if owner := e.units.Owner(unit); owner != 0 && !slices.Contains(ended, owner) {
@@ -167,6 +167,10 @@ func (m *Machine) recoverSale(e *event, c *command.ReportUnmatchedPayment) bool 
 		if !m.canUsePromo(e, bought.promo, false) {
 			return false
 		}
+	}
+
+	if !m.freeForLostSale(e, bought.units) {
+		return false
 	}
 
 	person := m.state.personAt(m.findPerson(c.Hold), c.Hold)

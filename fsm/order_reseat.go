@@ -64,6 +64,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	}
 	m.state.holds.Edit(slot).TermsVersion = 0
 	m.record(h.Order, m.reseatTickets(h.Order, tickets, c.From, c.To))
+	m.moveSeasonTickets(e, h.Order)
 	return holdfast.OK
 }
 
@@ -91,6 +92,8 @@ func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
 func (e *event) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
 	daysHaveRoom := e.units.CheckDays(c.To, c.From) == holdfast.OK
 	return slices.DeleteFunc(slices.Clone(c.To), func(unit holdfast.SeatIndex) bool {
-		return daysHaveRoom && e.units.State(unit) == holdfast.Available || slices.Contains(c.From, unit)
+		at := slices.Index(c.From, unit)
+		isGivenUp := at >= 0 && (c.To[at] == unit || e.takesAllGames(unit))
+		return daysHaveRoom && e.units.State(unit) == holdfast.Available || isGivenUp
 	})
 }

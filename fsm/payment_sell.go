@@ -302,6 +302,9 @@ func (m *Machine) makeOrder(
 	order = m.addOrder(e, o)
 	m.state.holds.Edit(slot).Order = order
 	m.transitionUnits(e, slot, from, holdfast.Sold)
+	if e.season != nil {
+		m.addSeasonTickets(e, order)
+	}
 	m.endVoucherUses(e, sold.ID, order)
 	return order
 }

@@ -43,10 +43,10 @@ func (m *Machine) queueOffersBehind(room *event) {
 	}
 }
 
-// usesQueueOf reports whether the event has no queue of its own, and fits that of another date.
+// usesQueueOf reports whether the event has no queue of its own, and fits that of another date. A season shares none.
 func (e *event) usesQueueOf(room *event) bool {
 	return e.queue == nil && room.queue != nil && e.InShow.Season == room.InShow.Season && e.audience == room.audience &&
-		e.queueSpec.SameDrawSettings(&room.queueSpec)
+		e.queueSpec.SameDrawSettings(&room.queueSpec) && e.season == nil && room.season == nil
 }
 
 // roomOf returns the date whose queue admits the event's buyers. Without a shared one, that is the event itself.

@@ -32,7 +32,7 @@ func (s *state) effectsOf(e *event) iter.Seq2[effectSlot, *effectRecord] {
 func (s *state) unsoldHoldsOf(e *event) iter.Seq[*holdRecord] {
 	return func(yield func(*holdRecord) bool) {
 		for unit := range holdfast.SeatIndex(e.units.Len()) {
-			if state := e.units.State(unit); state != holdfast.Held && state != holdfast.Paying {
+			if state := e.units.State(unit); state != holdfast.Held && state != holdfast.Paying || e.units.IsMarked(unit) {
 				continue
 			}
 			h := s.holds.At(e.units.Owner(unit))

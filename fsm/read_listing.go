@@ -13,6 +13,7 @@ import (
 type Listing struct {
 	Title, ShowTitle    string
 	Published, Finished bool
+	IsSeason            bool
 	StartsMs, EndsMs    int64
 	DayOnly             bool
 	TimeZone, Venue     string
@@ -36,6 +37,7 @@ func (e *event) listing() Listing {
 		ShowTitle:  e.spec.Details.ShowTitle,
 		Published:  e.isPublished(),
 		Finished:   e.isFinished(),
+		IsSeason:   e.spec.IsSeason(),
 		StartsMs:   e.spec.Details.Starts.UnixMs,
 		EndsMs:     e.spec.EndMs(),
 		DayOnly:    e.spec.Details.Starts.DayOnly,

@@ -122,6 +122,9 @@ func (m *Machine) eventView(e *event) view.Event {
 	if len(e.otherDates) > 0 {
 		v.Dates = m.datesOf(e.spec)
 	}
+	if e.sharesSeats {
+		m.state.addSeasonsToView(e, &v)
+	}
 	for i, price := range v.Prices {
 		v.FullPrices = append(v.FullPrices, e.spec.FullPrice(holdfast.TierIndex(i/e.spec.PriceTypes()), price))
 	}

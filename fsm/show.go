@@ -126,8 +126,12 @@ func (m *Machine) firstDateOf(key eventspec.ShowKey) holdfast.EventID {
 	return cmp.Or(m.event(dates[0]).InShow.FirstDate, dates[0])
 }
 
-// ticketsOnOtherDates returns how many tickets a buyer holds, is paying for or has bought for the show's other dates.
+// ticketsOnOtherDates returns how many tickets a buyer holds, is paying for or has bought for the show's other dates. A
+// season ticket counts once. For a season it returns 0, because single tickets must not keep a fan from buying it.
 func (m *Machine) ticketsOnOtherDates(e *event, buyer holdfast.BuyerID) (tickets uint32) {
+	if e.season != nil {
+		return 0
+	}
 	for _, index := range e.otherDates {
 		if slot := m.findBuyer(m.state.events[index], buyer); slot != 0 {
 			tickets += m.state.buyers.At(slot).Tickets

@@ -96,7 +96,9 @@ func (s *state) overrideAllocation(e *event, seats map[seatKey]bool, to holdfast
 		units = append(units, seat.unit)
 	}
 	name := eventspec.PublicName
-	if to != holdfast.Public {
+	if e.season != nil {
+		name = e.spec.AllocationInGames(to)
+	} else if to != holdfast.Public {
 		at := eventspec.IndexOfID(shared.Allocations, e.spec.AllocationID(to))
 		if at < 0 { // a past date can have an allocation that the show has lost; no edit reaches such a date
 			return
@@ -129,7 +131,9 @@ func withQuantitiesOf(spec *eventspec.Spec, show *eventspec.Show, d eventspec.Da
 		quantities := stored[at].Quantities()
 		wanted := map[holdfast.AllocationIndex]int{}
 		for j, a := range shared.Allocations {
-			if own := eventspec.IndexOfID(spec.Allocations, a.ID); own >= 0 {
+			if a.Name == spec.Season.Allocation {
+				wanted[holdfast.AllocationIndex(j+1)] = quantities[holdfast.Public]
+			} else if own := eventspec.IndexOfID(spec.Allocations, a.ID); own >= 0 {
 				wanted[holdfast.AllocationIndex(j+1)] = quantities[own+1]
 			}
 		}
@@ -328,6 +332,7 @@ func (m *Machine) Show(id holdfast.EventID) (v view.Show, found bool) {
 		}
 		v.Dates = append(v.Dates, d)
 	}
+	v.MoveSeasonsLast()
 	return v, true
 }
 

@@ -172,8 +172,9 @@ func (s *state) validate() error {
 			is := e.units.State(u)
 			owner := e.units.Owner(u)
 			next := e.units.Next(u)
-			if is >= holdfast.SeatStateCount || belongsToHold(is) != s.holds.Has(owner) ||
-				owner != 0 && !belongsToHold(is) ||
+			needsOwner := belongsToHold(is) && !e.units.IsMarked(u)
+			if is >= holdfast.SeatStateCount || needsOwner != s.holds.Has(owner) ||
+				owner != 0 && !needsOwner || is == holdfast.Available && e.units.IsMarked(u) ||
 				next != NoSeat && int(next) >= e.units.Len() ||
 				int(e.units.PriceType(u)) >= e.spec.PriceTypes() {
 				return fmt.Errorf("%s: unit %d is %s, owned by slot %d and followed by unit %d",
@@ -200,7 +201,7 @@ func (s *state) validate() error {
 				slot, b.Event, b.NewestHold)
 		}
 	}
-	if err := cmp.Or(s.validateQueues(), s.validateBallots(), s.validateCold(), s.validateExternal()); err != nil {
+	if err := cmp.Or(s.validateQueues(), s.validateBallots(), s.validateCold(), s.validateSeasons(), s.validateExternal()); err != nil {
 		return err
 	}
 	units := func(event eventIndex) int {

@@ -61,6 +61,7 @@ var parts = [...]part{
 	25: {"ballots", (*state).ballotsField},
 	26: {"order index", func(s *state, c *wire.Codec, n wire.Number) { c.Group(n, func() { s.orderIndex.Fields(c) }) }},
 	27: {"audit archive", func(s *state, c *wire.Codec, n wire.Number) { c.Group(n, func() { s.auditArchive.Fields(c) }) }},
+	28: {"seasons", (*state).seasonsField},
 }
 
 // partName returns the name of the part in which a field lies.

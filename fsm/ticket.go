@@ -288,6 +288,9 @@ func (s *state) ticketView(o *orderRecord, details *orderDetails, index int, t *
 	if s.eventOf(o).spec.Vouchers.Enabled {
 		v.Voucher = new(s.voucherBalance(details, index, t))
 	}
+	if s.eventOf(o).season != nil {
+		v.Season = s.seasonTicketView(o, index, t)
+	}
 	if len(s.eventOf(o).External) > 0 {
 		r := s.externalOf(o, index)
 		v.Import = r.Import

@@ -193,6 +193,9 @@ func (s *state) isResold(e *event, seat holdfast.SeatIndex) bool {
 	if e.units.State(seat) != holdfast.Sold {
 		return e.units.State(seat) == holdfast.Blocked
 	}
+	if e.units.IsMarked(seat) { // the organizer has sold it as part of a season
+		return true
+	}
 	state := s.orders.At(s.holds.At(e.units.Owner(seat)).Order).State
 	return state == holdfast.OrderPaid || state == holdfast.OrderRefunded || state == holdfast.OrderExchanged
 }
@@ -262,7 +265,7 @@ func (s *state) planResale(e *event, order orderSlot, index int, t *ticketRecord
 	selected := ticketsByOrder{order: ticketAt(index)}
 	lines := s.linesToRefund(s.orders.At(order), selected)
 	plans := s.planRefunds(lines, holdfast.RefundBuyer)
-	if e.units.State(t.Seat) != holdfast.Sold {
+	if e.units.State(t.Seat) != holdfast.Sold || e.units.IsMarked(t.Seat) {
 		return plans
 	}
 	next := s.orders.At(s.holds.At(e.units.Owner(t.Seat)).Order)

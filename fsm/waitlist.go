@@ -192,6 +192,7 @@ func (m *Machine) leaveWaitlist(c *command.LeaveWaitlist) holdfast.Outcome {
 
 // makeWaitlistOffers offers available units to the ballots and the waitlist of each event that markOffersDue has flagged.
 func (m *Machine) makeWaitlistOffers() {
+	m.settleSeasons()                                 // they decide which seats are available
 	for i := 0; i < len(m.eventsWithOffersDue); i++ { // a ballot that ends its pass adds its other dates
 		e := m.eventsWithOffersDue[i]
 		ballotGoesFirst := e.hasBallotPhase && !m.state.pausedAfterRestore && m.offerToBallots(e)
@@ -399,9 +400,14 @@ func (m *Machine) markOffersDue(e *event) {
 
 // queueOffers lists the event for makeWaitlistOffers, if anyone may be waiting.
 func (m *Machine) queueOffers(e *event) {
-	if len(e.waitlist) == 0 && !e.hasBallotPhase || e.offersDue {
-		return
+	if len(e.waitlist) > 0 || e.hasBallotPhase {
+		m.listForOffers(e)
 	}
-	e.offersDue = true
-	m.eventsWithOffersDue = append(m.eventsWithOffersDue, e)
+}
+
+func (m *Machine) listForOffers(e *event) {
+	if !e.offersDue {
+		e.offersDue = true
+		m.eventsWithOffersDue = append(m.eventsWithOffersDue, e)
+	}
 }

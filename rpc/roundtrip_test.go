@@ -132,6 +132,7 @@ var notTraced = []exempt{
 	field(func(v *holdfast.Ticket) any { return &v.Original }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.ExternalCode }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.Voucher }, notInBill),
+	field(func(v *holdfast.Ticket) any { return &v.Season }, notInBill),
 	field(func(v *holdfast.Import) any { return &v.ID }, notInBill),
 	field(func(v *holdfast.Import) any { return &v.PriceMinor }, notInBill),
 	field(func(v *holdfast.Import) any { return &v.State }, notInBill),

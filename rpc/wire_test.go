@@ -226,6 +226,7 @@ func possible(r *command.Result) {
 		b.Import = holdfast.Import{}
 		b.ExternalCode = ""
 		b.Voucher = nil
+		b.Season = nil
 	}
 	if r.Scan != nil {
 		r.Scan.At = r.Scan.At.UTC()

@@ -89,12 +89,14 @@ const (
 	showPartsMax = 8 * eventspec.RowsMax
 )
 
-// Show returns the show of a file that has dates. Each date has a name. It shares memory with f.
+// Show returns the show of a file that has dates. Each date has a name, and each season its games. It shares memory with f.
 func (f *File) Show() eventspec.Show {
 	named := *f
 	named.Dates = slices.Clone(f.Dates)
 	named.NameNewDates(nil)
-	return eventspec.Show{Spec: f.Spec, Classes: f.Classes, Plans: f.Plans, Dates: named.Dates}
+	show := eventspec.Show{Spec: f.Spec, Classes: f.Classes, Plans: f.Plans, Dates: named.Dates}
+	show.CompleteSeasons()
+	return show
 }
 
 // FileOf is the inverse of File.Show.
@@ -295,7 +297,7 @@ func (f *reader) checkDates() {
 	for i := range show.Dates {
 		f.applyQuantities(&show, i)
 		if invalid, ok := new(show.Event(&show.Dates[i])).ValidateNew().(*holdfast.Error); ok {
-			f.addError(fmt.Sprintf("dates[%d].%s", i, invalid.Field), "%s", withField(invalid))
+			f.addError(f.fieldOfDate(i)+"."+invalid.Field, "%s", withField(invalid))
 		}
 	}
 }
@@ -323,7 +325,11 @@ func (f *File) Describe() Event {
 	for i := range f.Plans {
 		out.Plans = append(out.Plans, DescribePlan(&f.Plans[i], show.Spec.Tiers))
 	}
+	out.Seasons = f.describeSeasons()
 	for _, d := range f.Dates {
+		if d.IsSeason() {
+			continue
+		}
 		date := Date{Name: d.Name, Doors: formatTime(d.Doors), Starts: formatTime(d.Starts), Ends: formatTime(d.Ends),
 			Venue: Venue{TimeZone: d.TimeZone, Plan: d.Plan}}
 		date.Title = d.Title

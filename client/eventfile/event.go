@@ -43,6 +43,8 @@ type Event struct {
 	// List of the dates of a show, instead of `doors`, `starts` and `ends`. Each is an event with seats and a sale of its
 	// own, and the rest of this file describes them all. They share codes, limits per person and one waiting room.
 	Dates []Date `yaml:"dates,omitempty"`
+	// List of the show's season tickets. Each is for the same seat on several dates.
+	Seasons []Season `yaml:"seasons,omitempty"`
 	// List of the seating plans that dates have instead of `sections`. A date names one in `venue.plan`.
 	Plans []DatePlan `yaml:"plans,omitempty"`
 	// List of the days of a festival, in order, instead of `starts` and `ends`. A ticket enters once on each of its days.
@@ -258,6 +260,7 @@ func (f *reader) readEvent(in *Event) {
 	f.readDays(in)
 	f.readCheckout(in.Checkout)
 	f.readDates(in)
+	f.readSeasons(in)
 	s.ResolveTimes()
 	f.skipDefaults = f.readSkipDefaults(in.SkipDefaults)
 }

@@ -104,7 +104,7 @@ type reader struct {
 type File struct {
 	// Spec is the event. If there are Dates, it is what they share, and is not applied itself: see Events.
 	Spec  eventspec.Spec
-	Dates []eventspec.Date        // a date has no name if the file gives none
+	Dates []eventspec.Date        // a date has no name if the file gives none; the seasons come last
 	Plans []eventspec.SeatingPlan // those that the dates name
 	Image []byte                  // nil if there is no image, or the file refers to it only by hash
 	// Classes are the price classes of a show.

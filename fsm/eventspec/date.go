@@ -27,6 +27,8 @@ type Date struct {
 	// them on public sale.
 	Allocations []Allocation `cbor:"9,keyasint,omitempty"`
 	Tax         DateTax      `cbor:"10,keyasint,omitzero"`
+	// Season is set if this is no date, but a season of the show.
+	Season *DateSeason `cbor:"19,keyasint,omitzero"`
 	// OnSale is when the date's first phase for everyone opens. It is a fixed time.
 	OnSale    LocalTime `cbor:"11,keyasint,omitzero"`
 	DoorStaff []string  `cbor:"12,keyasint,omitempty"` // replaces Spec.DoorStaff

@@ -10,7 +10,7 @@ import (
 )
 
 // This file encodes a Spec as deterministic CBOR. A new field needs only a tag with the next free number: omitempty for
-// a slice, neither option for a struct that contains a slice, and omitzero for all else. With these, nil and empty
+// a slice, neither option for a struct that contains a slice and has no IsZero, and omitzero for all else. With these, nil and empty
 // slices encode alike. TestFieldNumbersArePinned checks the tags.
 
 // Append appends the spec's binary encoding to b. Equal specs have equal bytes. It does not validate s.

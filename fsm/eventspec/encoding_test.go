@@ -68,6 +68,7 @@ func TestFieldNumbersArePinned(t *testing.T) {
 			switch {
 			case f.Type.Kind() == reflect.Slice && f.Type != reflect.TypeFor[eventspec.Points]():
 				want = "keyasint,omitempty"
+			case f.Type.Implements(reflect.TypeFor[interface{ IsZero() bool }]()):
 			case f.Type.Kind() == reflect.Struct && !f.Type.Comparable():
 				want = "keyasint"
 			case f.Type.Kind() == reflect.Map || f.Type.Kind() == reflect.Pointer || !f.IsExported():

@@ -27,7 +27,7 @@ func (s *Spec) TransferRules() Handover {
 }
 
 // ResaleRules returns whether, and until when, tickets can be returned for resale. Personalized ones always can, because a
-// buyer who cannot come has no other way to pass them on.
+// buyer who cannot come has no other way to pass them on. A season ticket is returned game by game.
 func (s *Spec) ResaleRules() Handover {
-	return Handover{Enabled: s.Resale.Enabled || s.Personalized, HoursBefore: s.Resale.HoursBefore}
+	return Handover{Enabled: s.Resale.Enabled || s.Personalized && !s.IsSeason(), HoursBefore: s.Resale.HoursBefore}
 }

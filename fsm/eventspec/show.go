@@ -80,7 +80,8 @@ func (s *Show) SharedOn(d *Date) Spec {
 // Event returns the description of one date of a valid show. It lacks the tiers that have no seats on that date. It
 // shares memory with s and d.
 func (s *Show) Event(d *Date) Spec {
-	e := s.SharedOn(d).withSeats(d.Allocations).withPrices(s.classPrices(d)).withPrices(d.Prices).withoutUnusedTiers()
+	e := s.SharedOn(d).withSeats(d.Allocations).asSeason(d)
+	e = e.withPrices(s.classPrices(d)).withPrices(d.Prices).withoutUnusedTiers()
 	e.Details.PriceClass = d.Class
 	e.PaymentRules = e.PaymentRules.withTax(d.Tax)
 	if len(d.DoorStaff) > 0 {
@@ -264,6 +265,8 @@ func (s *Show) CheckStructure() error {
 		return invalid("dates", "%d dates, at most %d", len(s.Dates), DatesMax)
 	case len(s.Plans) > len(s.Dates):
 		return invalid("plans", "%d seating plans for %d dates", len(s.Plans), len(s.Dates))
+	case s.Spec.IsSeason():
+		return invalid("seasons", "a season is an entry of the show's list, and not what its dates share")
 	case len(s.Spec.Days) > 0:
 		return invalid("days", "a show with dates cannot have days: make each festival an event of its own, for example by copying it")
 	}
@@ -295,7 +298,7 @@ func (s *Show) CheckStructure() error {
 			return invalid(field+".price_class", "there is no price class %q", d.Class)
 		}
 		names[d.Name] = true
-		if err := d.validateOverrides(shared[d.Plan]); err != nil {
+		if err := cmp.Or(d.validateOverrides(shared[d.Plan]), s.validateSeason(d, shared[d.Plan])); err != nil {
 			return within(field, err)
 		}
 	}

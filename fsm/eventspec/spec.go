@@ -74,6 +74,7 @@ type Spec struct {
 	EmailsAttendees bool `cbor:"70,keyasint,omitzero"`
 	// DoorStaff has the email addresses of the users with the role check-in who work at the event. Empty means all of them.
 	DoorStaff []string `cbor:"51,keyasint,omitempty"`
+	Season    Season   `cbor:"75,keyasint,omitzero"` // zero unless the event is a season
 	// RenamedEntrances has the ids of those Entrances whose id is not just their name.
 	RenamedEntrances []RenamedEntrance `cbor:"58,keyasint,omitempty"`
 }
@@ -351,7 +352,7 @@ func (s *Spec) validateStructure() error {
 		return err
 	}
 	return cmp.Or(s.validateAddOns(), s.validateDays(), s.validateEntrances(), s.validateQuestions(),
-		s.validateChargeStep(), s.validatePriceRanges(), s.validateIDs())
+		s.validateSeason(), s.validateChargeStep(), s.validatePriceRanges(), s.validateIDs())
 }
 
 func (r *HoldRules) validate() error {

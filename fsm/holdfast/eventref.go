@@ -36,6 +36,7 @@ type EventSummary struct {
 	StartsMs, EndsMs int64  `cbor:",omitzero"` // Unix milliseconds; 0 without a date
 	DayOnly          bool   `cbor:",omitzero"` // the time of day is to be announced, and StartsMs is the beginning of the day
 	TimeZone, Venue  string `cbor:",omitzero"` // the IANA name of the venue's zone, and its city and name
+	IsSeason         bool   `cbor:",omitzero"` // it is no date of its show
 	Performers       string `cbor:",omitzero"` // their names, with commas between them; empty for an offloaded event
 }
 

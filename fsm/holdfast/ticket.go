@@ -50,6 +50,7 @@ type Ticket struct {
 	// TransferredVersion is the version that the ticket got when it was last transferred; 0 if it never was.
 	TransferredVersion uint32 `cbor:",omitzero"`
 
+	Season  *SeasonTicket   `cbor:",omitzero"` // nil unless it is a ticket of a season
 	Voucher *VoucherBalance `cbor:",omitzero"` // nil unless it was sold by a voucher shop
 
 	Import Import `cbor:",omitzero"`

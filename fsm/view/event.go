@@ -24,9 +24,14 @@ type Event struct {
 	Version             uint32 // version of Spec; each change increments it
 	Revision            holdfast.Revision
 	Spec                eventspec.Spec
-	// Dates has the ids of all dates of the event's show, its own and drafts included, in rising order. It is empty if
+	// Dates has the ids of all dates of the event's show, its own, drafts and seasons included, in rising order. It is empty if
 	// the event is the only date. A watch does not report when it changes.
 	Dates []holdfast.EventID `cbor:",omitempty"`
+	// Games has those of a season, by holdfast.GameIndex. Its Prices are for the open ones.
+	Games []Game `cbor:",omitempty"`
+	// Seasons has those of which the event is a game, and SeasonSeats the part of Total that their buyers have.
+	Seasons     []GameOf        `cbor:",omitempty"`
+	SeasonSeats holdfast.Counts `cbor:",omitzero"`
 	// QueueDates has the published dates that share the event's waiting room, first the one that keeps its queue. It is
 	// empty if the event shares none, or the queue has not opened. A watch does not report when it changes.
 	QueueDates []holdfast.EventID `cbor:",omitempty"`

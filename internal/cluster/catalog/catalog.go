@@ -155,6 +155,7 @@ func (e *Event) setListing(l fsm.Listing) {
 	e.TimeZone = l.TimeZone
 	e.Venue = l.Venue
 	e.Performers = l.Performers
+	e.IsSeason = l.IsSeason
 }
 
 func (e *Event) setSpec(spec *eventspec.Spec) {

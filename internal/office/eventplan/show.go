@@ -79,7 +79,7 @@ func PlanFile(ctx context.Context, c *client.Client, f eventfile.File) (FilePlan
 
 	for _, spec := range f.Events() {
 		i := slices.IndexFunc(existing, func(e view.Event) bool { return e.Name == spec.Name })
-		if i >= 0 && existing[i].IsPast() && existing[i].Spec.Details.Starts == spec.Details.Starts {
+		if i >= 0 && existing[i].IsPast() && (spec.IsSeason() || existing[i].Spec.Details.Starts == spec.Details.Starts) {
 			p.Steps = append(p.Steps, Step{Plan: view.Plan{Current: existing[i], Next: existing[i].Spec}, Untouched: true})
 			continue
 		}
@@ -138,7 +138,7 @@ func hasDate(dates []eventspec.Date, name string) bool {
 func nameByStart(dates []eventspec.Date, existing []view.Event) {
 	for _, e := range existing {
 		i := slices.IndexFunc(dates, func(d eventspec.Date) bool {
-			return d.Name == "" && d.Starts.UnixMs == e.Spec.Details.Starts.UnixMs
+			return d.Name == "" && !e.Spec.IsSeason() && d.Starts.UnixMs == e.Spec.Details.Starts.UnixMs
 		})
 		if i >= 0 && !hasDate(dates, e.Name) {
 			dates[i].Name = e.Name
@@ -389,8 +389,9 @@ func Export(ctx context.Context, c *client.Client, e *view.Event) (eventfile.Fil
 	coming := slices.DeleteFunc(slices.Clone(record.Dates), func(d eventspec.Date) bool {
 		return slices.ContainsFunc(dates, func(date view.Event) bool { return date.Name == d.Name && date.IsPast() })
 	})
-	if len(coming) == 0 {
-		coming = record.Dates[len(record.Dates)-1:]
+	if len(coming) == 0 || coming[0].IsSeason() {
+		last := max(record.MoveSeasonsLast(), 1) - 1
+		coming = append([]eventspec.Date{record.Dates[last]}, coming...)
 	}
 	return eventfile.FileOf(record.Only(coming)), record.Version, nil
 }

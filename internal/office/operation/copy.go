@@ -27,10 +27,16 @@ func init() {
 	handle(organizer.RepeatDate, repeatDate)
 }
 
+var errSeasonIsNoDate = apierror.Invalid("event", "this is a season: choose one of its games; nothing was changed")
+
 func copyShow(c *Call, in *organizer.ShowCopy) (list organizer.DateList, _ error) {
 	dates, err := c.DataClient.Dates(c, c.Event)
 	if err != nil {
 		return list, err
+	}
+	dates = slices.DeleteFunc(dates, func(e view.Event) bool { return e.Spec.IsSeason() })
+	if c.Event.Spec.IsSeason() && !c.namesShow || len(dates) == 0 {
+		return list, errSeasonIsNoDate
 	}
 	original := new(c.Event.Spec.WithShowTexts())
 	if c.namesShow {
@@ -265,6 +271,9 @@ func (c *Call) showDates(steps []eventplan.Step) (list organizer.DateList, _ err
 }
 
 func repeatDate(c *Call, in *organizer.Repetition) (list organizer.DateList, _ error) {
+	if c.Event.Spec.IsSeason() {
+		return list, errSeasonIsNoDate
+	}
 	starts, err := weeksAfter(&c.Event.Spec, in, c.now())
 	if err != nil {
 		return list, err
@@ -278,9 +287,11 @@ func repeatDate(c *Call, in *organizer.Repetition) (list organizer.DateList, _ e
 		return list, err
 	}
 	listed := len(show.Dates)
+	firstAdded := show.MoveSeasonsLast()
 	for _, start := range starts {
 		isThatWeek := func(e view.Event) bool {
-			return e.Spec.Details.Starts.UnixMs == start.UnixMilli() || e.Spec.OriginalStartMs() == start.UnixMilli()
+			hasStart := e.Spec.Details.Starts.UnixMs == start.UnixMilli() || e.Spec.OriginalStartMs() == start.UnixMilli()
+			return hasStart && !e.Spec.IsSeason()
 		}
 		if slices.ContainsFunc(existing, isThatWeek) {
 			continue
@@ -316,7 +327,7 @@ func repeatDate(c *Call, in *organizer.Repetition) (list organizer.DateList, _ e
 	if err != nil {
 		return list, err
 	}
-	added := p.Steps[listed:len(show.Dates)]
+	added := p.Steps[firstAdded:][:len(show.Dates)-listed]
 	if at := slices.IndexFunc(added, func(s eventplan.Step) bool { return !s.IsNew() }); at >= 0 {
 		return list, &holdfast.Refusal{Op: "repeat date", Outcome: holdfast.EventConflict, Field: "weeks",
 			Reason: fmt.Sprintf("an event called %s exists with a different start time: add that date manually", added[at].Next.Name)}

@@ -18,7 +18,7 @@ func TestTheGeneratorsSetEveryField(t *testing.T) {
 	// The tickets of a result are not sold yet, and its times are in UTC.
 	notEncoded := []string{"Ticket.Import", "Ticket.ExternalCode", "Ticket.Actions", "Ticket.Inside", "Ticket.Door", "Ticket.ScannedAt", "Ticket.Holder",
 		"Ticket.TransferredVersion", "Ticket.Days", "Ticket.DaysEntered", "Ticket.Ended", "Ticket.Continues", "Ticket.Original",
-		"Ticket.Voucher", "Time.loc"}
+		"Ticket.Voucher", "Ticket.Season", "Time.loc"}
 	var note func(reflect.Value)
 	note = func(v reflect.Value) {
 		switch v.Kind() {

@@ -28,6 +28,9 @@ type Inventory struct {
 	sums       sums
 	available  availableIndex `compare:"-"` // its bounds differ between replicas; Check verifies it
 
+	// marks has the marked units in each state: see marks.go. Check verifies it.
+	marks [holdfast.SeatStateCount]unitSet `compare:"-"`
+
 	returned []holdfast.SeatIndex // sorted: see SetReturned
 
 	steps int `compare:"-"` // of the current search: see steps.go
@@ -37,7 +40,7 @@ type Inventory struct {
 // stored side by side to avoid CPU cache misses.
 type unit struct {
 	// stateAndOwner holds the seat's state in its lowest stateBits bits. The higher bits hold the owner: the index of
-	// the seat's hold or order, or 0 for an available or blocked seat.
+	// the seat's hold or order, or 0 for an available, blocked or marked seat. The highest is markBit.
 	stateAndOwner uint32
 	// next chains the seats of one hold into a list. Its lowest linkBits bits hold the next seat's index plus one, or 0
 	// at the end of the list. The higher bits hold the seat's price type. The field is 0 if the seat is not in a hold.
@@ -49,7 +52,7 @@ type unit struct {
 const (
 	stateBits = 3
 	stateMask = 1<<stateBits - 1
-	ownerMax  = 1<<(32-stateBits) - 1
+	ownerMax  = 1<<(31-stateBits) - 1
 
 	linkBits = 24
 	linkMask = 1<<linkBits - 1
@@ -106,6 +109,7 @@ func (inv *Inventory) recomputeFor(g *geometry) {
 	inv.geometry = g
 	inv.zoneCounts = make([]Counts, len(g.zones))
 	inv.available = newAvailableIndex(g)
+	inv.marks = [holdfast.SeatStateCount]unitSet{}
 	for s := range g.segments[:len(g.segments)-1] {
 		counts := &inv.zoneCounts[g.segments[s].zone]
 		for u := g.segments[s].first; u < g.segmentEnd(uint32(s)); u++ {
@@ -114,6 +118,8 @@ func (inv *Inventory) recomputeFor(g *geometry) {
 			counts[state]++
 			if state == holdfast.Available {
 				inv.available.set(u)
+			} else if inv.IsMarked(holdfast.SeatIndex(u)) {
+				inv.marks[state].add(u, g.unitCount)
 			}
 		}
 		inv.computeBounds(uint32(s))
@@ -139,7 +145,7 @@ func (inv *Inventory) State(u holdfast.SeatIndex) holdfast.SeatState {
 
 // Owner returns the hold or order that owns the seat, or 0 if there is none.
 func (inv *Inventory) Owner(u holdfast.SeatIndex) HoldSlot {
-	return HoldSlot(inv.units.At(uint32(u)).stateAndOwner >> stateBits)
+	return HoldSlot(inv.units.At(uint32(u)).stateAndOwner &^ markBit >> stateBits)
 }
 
 // RenumberOwners updates each seat's owner after the holds were copied to a new table. newIndex maps a hold's old index
@@ -165,8 +171,10 @@ func (inv *Inventory) AppendStates(b []byte) []byte {
 // twice.
 func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState, owner HoldSlot) {
 	if current := inv.units.At(uint32(u)).stateAndOwner; current != pack(from, owner) {
-		invariant.Fail("unit %d is %s with owner %d, expected %s with owner %d",
-			u, holdfast.SeatState(current&stateMask), current>>stateBits, from, owner)
+		if from != holdfast.Available || inv.OwnState(u) != from {
+			invariant.Fail("unit %d is %s with owner %d, expected %s with owner %d", u, inv.State(u), inv.Owner(u), from, owner)
+		}
+		inv.SetMark(u, holdfast.Available)
 	}
 	if allowedTransitions[from]>>to&1 == 0 {
 		invariant.Fail("unit %d cannot change from %s to %s", u, from, to)
@@ -349,8 +357,11 @@ func (inv *Inventory) Check() (problems []string) {
 			if inv.available.has(u) != (state == holdfast.Available) {
 				report("unit %d is %s, but its bit in the index of available units is wrong", u, state)
 			}
-			if owned := inv.Owner(
-				holdfast.SeatIndex(u)) != 0; owned == (state == holdfast.Available || state == holdfast.Blocked) {
+			if !inv.hasIndexedMark(holdfast.SeatIndex(u)) {
+				report("unit %d is %s, but its bit in the index of marks is wrong", u, state)
+			}
+			needsOwner := inv.IsTaken(holdfast.SeatIndex(u)) && !inv.IsMarked(holdfast.SeatIndex(u))
+			if owned := inv.Owner(holdfast.SeatIndex(u)) != 0; owned != needsOwner {
 				report("unit %d is %s with owner %d", u, state, inv.Owner(holdfast.SeatIndex(u)))
 			} else if !owned &&
 				inv.units.At(u).next != 0 {

@@ -194,6 +194,9 @@ func (inv *Inventory) availability(u holdfast.SeatIndex, req *Request) holdfast.
 	case holdfast.Held:
 		return holdfast.SeatHeld
 	case holdfast.Blocked:
+		if inv.IsMarked(u) {
+			return holdfast.SeatSold // in a game of this season
+		}
 		return holdfast.SeatRestricted
 	}
 	invariant.Fail("unit %d is named twice, or is missing in the index of available units", u)

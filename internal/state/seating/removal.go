@@ -19,8 +19,11 @@ func (inv *Inventory) Layout(spec *eventspec.Spec) *eventspec.Layout {
 	return layout
 }
 
-// IsTaken reports whether a unit belongs to a hold or order.
-func (inv *Inventory) IsTaken(u holdfast.SeatIndex) bool { return inv.Owner(u) != 0 }
+// IsTaken reports whether a unit belongs to a hold or order, which may be one of a season.
+func (inv *Inventory) IsTaken(u holdfast.SeatIndex) bool {
+	state := inv.State(u)
+	return state != holdfast.Available && state != holdfast.Blocked
+}
 
 // Removal says what a new description of an event does to its units.
 type Removal struct {
@@ -48,7 +51,7 @@ func (inv *Inventory) PlanRemoval(spec, next *eventspec.Spec) (r Removal) {
 	units := unitsNear(layout, toRemove)
 	// Go backwards, so that the highest-numbered available units are removed first.
 	for _, unit := range slices.Backward(units) {
-		switch key, state := keyOf(unit), inv.State(unit); {
+		switch key, state := keyOf(unit), inv.OwnState(unit); {
 		case state == holdfast.Available && toRemove[key] > 0:
 			r.Block = append(r.Block, unit)
 			toRemove[key]--
@@ -61,7 +64,7 @@ func (inv *Inventory) PlanRemoval(spec, next *eventspec.Spec) (r Removal) {
 	units = unitsNear(layout, toRemove)
 	for _, unit := range units {
 		switch key := keyOf(unit); {
-		case inv.State(unit) != holdfast.Blocked || toRemove[key] <= 0:
+		case inv.OwnState(unit) != holdfast.Blocked || toRemove[key] <= 0:
 		case alreadyRemoved[key] > 0:
 			alreadyRemoved[key]--
 		default:
@@ -96,7 +99,7 @@ func unitsNear(layout *eventspec.Layout, counts map[eventspec.SeatLocation]int) 
 // PlanRenumbering works out which units to block when an unused event gets a new inventory.
 func (inv *Inventory) PlanRenumbering(renumbering *eventspec.Renumbering) (r Removal) {
 	for unit := range holdfast.SeatIndex(inv.Len()) {
-		if inv.State(unit) != holdfast.Blocked {
+		if inv.OwnState(unit) != holdfast.Blocked {
 			continue
 		}
 		if to, kept := renumbering.Unit(unit); kept {
@@ -121,12 +124,12 @@ func (inv *Inventory) CanUnblock(spec *eventspec.Spec, units []holdfast.SeatInde
 	keyOf := layout.RemovalKey
 	blocked := map[eventspec.SeatLocation]int{}
 	for _, unit := range unitsNear(layout, removed) {
-		if inv.State(unit) == holdfast.Blocked {
+		if inv.OwnState(unit) == holdfast.Blocked {
 			blocked[keyOf(unit)]++
 		}
 	}
 	for _, unit := range slices.Compact(slices.Sorted(slices.Values(units))) { // a unit may be named twice
-		if inv.State(unit) == holdfast.Blocked {
+		if inv.OwnState(unit) == holdfast.Blocked {
 			blocked[keyOf(unit)]--
 		}
 	}

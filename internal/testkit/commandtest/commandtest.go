@@ -129,11 +129,17 @@ func fill(v reflect.Value, random *rand.Rand, empty float64, objects []any) {
 		generate := spectest.Any
 		if seed%16 == 0 {
 			generate = spectest.VoucherShop
+		} else if seed%16 == 1 {
+			generate = spectest.Season
 		}
 		*p = rapid.Custom(generate).Example(seed)
 		return
 	case *eventspec.Show:
-		*p = showOf(rapid.Custom(spectest.Any).Example(int(random.Int32())))
+		if seed := int(random.Int32()); seed%16 == 0 {
+			*p = rapid.Custom(spectest.SeasonShow).Example(seed)
+		} else {
+			*p = showOf(rapid.Custom(spectest.Any).Example(seed))
+		}
 		return
 	case *organization.SavedPlan:
 		*p = organization.NewSavedPlan("Seated", new(rapid.Custom(spectest.Any).Example(int(random.Int32()))))

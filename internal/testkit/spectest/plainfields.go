@@ -23,6 +23,7 @@ var composed = []reflect.Type{
 	reflect.TypeFor[eventspec.TimeZone](),
 	reflect.TypeFor[eventspec.Postponement](),
 	reflect.TypeFor[eventspec.Image](),
+	reflect.TypeFor[eventspec.Season](),
 	reflect.TypeFor[holdfast.Beacon](),
 }
 
