@@ -261,7 +261,7 @@ func (m *Machine) checkTraitsOfHold(e *event, h *holdRecord, traits *holdfast.Tr
 		return holdfast.OK
 	}
 	path := pathCheckout
-	if m.state.paymentLinkOf(h) != nil {
+	if m.state.paymentLinkOf(h) != nil || e.isClaim(h) { // the buyer has not chosen how many
 		path = pathPaymentLink
 	}
 	tickets := e.ticketCount(h)

@@ -20,6 +20,7 @@ func (m *Machine) Check() []Violation {
 	c.checkExternal()
 	c.checkEvents()
 	c.checkImages()
+	c.checkRenewals()
 	c.checkEntitlements()
 	c.checkQueues()
 	c.checkPurchaseRecords()

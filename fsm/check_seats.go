@@ -17,6 +17,10 @@ func (c *checker) checkHolds() {
 			continue
 		}
 		e := c.state.events[h.Event]
+		if h.ID.IsReservation() { // see checkRenewals
+			c.checkHoldUnits(e, slot, h)
+			continue
+		}
 		c.require(c.findHold(h.ID) == slot, RuleIndex, "%s is in slot %d, but the index says %d",
 			h.ID, slot, c.findHold(h.ID))
 		c.checkHoldUnits(e, slot, h)
@@ -150,7 +154,7 @@ func (c *checker) checkBuyers() {
 		if int(h.Event) < len(c.state.events) {
 			tickets[h.Buyer] += c.state.events[h.Event].ticketCount(h)
 		}
-		if h.State != holdfast.HoldSold {
+		if h.State != holdfast.HoldSold && !h.ID.IsReservation() {
 			unsold[h.Buyer]++
 		}
 	}

@@ -51,6 +51,7 @@
 //	queue      the waiting room: joining, the draw, admission, sessions
 //	ballot     entries, the draw, offers to winners, the public record
 //	waitlist   entries, and offers of returned seats
+//	renewal    first rights: the seats that are reserved for the holders of another event, and their claims
 //	buyer      personal data, the limit per person, the review of bots, bans
 //	hold       reserving seats, expiry, wishes, codes; hold_gate.go decides who may buy what, at which price
 //	payment    the checkout, Sell, links, manual and unmatched payments, disputes, balances, the outbox, accounts

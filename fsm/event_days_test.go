@@ -80,6 +80,16 @@ var waysToAPlace = []wayToAPlace{
 		return func() { f.must(&command.StartImport{Import: 1, Parts: 1}) }
 	}},
 
+	{kind: command.KindFor[command.PutRights](), prepare: func(f *festival) func() {
+		ticket := holdfast.TicketID{Order: holdfast.OrderID(holdfast.CommandID{}.ForEvent(festivalID + 1)), Number: 1}
+		f.must(&command.StartRenewal{Source: festivalID + 1, DeadlineMs: f.spec.Details.Starts.UnixMs})
+		return func() {
+			f.must(&command.PutRights{Lines: []command.RightLine{{Ticket: ticket, Seat: unitsOf(f.wanted)[0]}}})
+			held, _ := f.send(&command.ClaimRights{Buyer: ann, Tickets: []holdfast.TicketID{ticket}})
+			f.send(paymentOf(ann, held))
+		}
+	}},
+
 	{kind: command.KindFor[command.ChangeOrder](), name: "from Friday", prepare: func(f *festival) func() {
 		order := f.buy(ann, friday)
 		return func() {

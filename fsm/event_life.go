@@ -182,6 +182,7 @@ func (e *event) closedForGood() bool {
 // refunded.
 func (m *Machine) closeAndEndHolds(e *event, endReason holdfast.Outcome) {
 	m.setSaleState(e, holdfast.SaleClosed)
+	m.advanceRenewal(e)
 	for unit := range holdfast.SeatIndex(e.units.Len()) {
 		switch slot := e.units.Owner(unit); {
 		case slot == 0:

@@ -62,6 +62,9 @@ func (m *Machine) exportEvent(e *event, migration migrations.Migration) holdfast
 	records := 0
 	for _, date := range dates {
 		records += int(date.holdCount) + len(date.orders)
+		if date.renewal != nil {
+			records += len(date.renewal.bySeat)
+		}
 		if date.saleState == holdfast.SaleOpen || records > m.state.limits.MigrationRecordsMax ||
 			m.hasRefundEffects(date) || m.hasBusyBallot(date) || date.hasUnfinishedImport() {
 			return holdfast.EventNotMigratable

@@ -179,7 +179,7 @@ func (m *Machine) mustStayInMemory(e *event) bool {
 	if e.holdCount > 0 || e.orderSweeps.running() || !e.effects.Empty() || m.hasBusyBallot(e) || e.hasUnfinishedImport() {
 		return true
 	}
-	if e.awaitsLateMoney(m.state.wallMs) {
+	if e.awaitsLateMoney(m.state.wallMs) || slices.Contains(m.renewals, e.index) {
 		return true
 	}
 	for _, o := range m.state.ordersOf(e) {
@@ -405,6 +405,7 @@ func (m *Machine) PublicPart() (part *Machine, sizeBytes int) {
 		if e.season != nil {
 			date.season = &season{Games: e.season.Games, Open: e.season.Open, seasonDerived: e.season.seasonDerived}
 		}
+		date.renewal = nil
 		date.changes = nil
 		date.waitlistByMailbox = nil
 		date.purchasesByTrait = traitIndex{}

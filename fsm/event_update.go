@@ -243,8 +243,8 @@ func refusalOf(outcome holdfast.Outcome, err error) *explanation {
 
 // isUnused reports whether nothing refers to the event's seats, apart from blocks and access codes.
 func (m *Machine) isUnused(e *event) bool {
-	return e.saleState == holdfast.SaleDraft && e.queue == nil && len(e.waitlist) == 0 && e.holdCount == 0 &&
-		len(e.orders) == 0 && !m.hasPayments(e) && !m.usesBallot(e) && !m.isImporting(e) && !m.state.seasonHasBuyers(e)
+	return e.saleState == holdfast.SaleDraft && e.queue == nil && len(e.waitlist) == 0 && !e.hasBuyers() &&
+		!m.hasPayments(e) && !m.usesBallot(e) && !m.isImporting(e) && !m.state.seasonHasBuyers(e)
 }
 
 // checkDetails refuses to remove what buyers need to know, and to change the date without a postponement.

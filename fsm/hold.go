@@ -124,6 +124,9 @@ func (m *Machine) beginSwap(e *event, c *command.Swap, slot holdSlot, isOpen boo
 		tickets: seating.SelectedTickets(c.Selections)}
 	if r.tickets == 0 {
 		r.rules = rulesOfPath[pathAddOnsOfHold]
+		if isOpen && e.isClaim(m.state.holds.At(slot)) { // it comes before the sale
+			r.rules = r.rules&^ruleSaleOpen | ruleBoxOffice | ruleNotClosed
+		}
 	}
 	if !isOpen {
 		r.rules &= saleRules | ruleOrderLimit

@@ -97,6 +97,7 @@ const (
 	pathStaffChange
 	pathPaymentLink // the customer pays for a hold or a change that staff have made
 	pathImport      // a ticket that another seller has sold gets its seat
+	pathFirstRight  // a holder claims their own seats of a renewal
 	pathCount
 )
 
@@ -125,7 +126,8 @@ var rulesOfPath = [pathCount]gateRules{
 	pathStaffChange: ruleBoxOffice | ruleRestore,
 	pathPaymentLink: ruleBan, // staff have chosen the tickets, but do not see who pays
 
-	pathImport: ruleRestore | ruleNotCalledOff,
+	pathImport:     ruleRestore | ruleNotCalledOff,
+	pathFirstRight: ruleBoxOffice | ruleNotClosed | ruleRestore | ruleOneHold,
 }
 
 // A gateRequest says who asks the gate, and for how many tickets. What a path does not know stays zero.

@@ -15,31 +15,31 @@ import (
 // gateTable says what happens on each path, in the order of their constants, in each situation. NO means that the buyer does not
 // get what they ask for. Any other word is a key of gateExemptions.
 const gateTable = `
-           hold  swap  addOn types pay   late  wait  win   offer claim exch  later payEx undo  staff staffEx link  import
-paused     NO    NO    NO    held  held  NO    NO    drawn NO    held  NO    NO    held  own   NO    NO      held  sold
-closed     NO    NO    NO    held  held  NO    NO    NO    NO    held  NO    NO    held  own   staff staff   held  sold
-restored   NO    NO    NO    held  NO    paid  NO    NO    NO    held  NO    NO    held  NO    NO    NO      NO    NO
-cancelled  NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO      NO    NO
-ballot     NO    NO    extra held  held  paid  NO    NO    NO    held  NO    extra held  own   staff staff   staff sold
-presale    NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff sold
-queue      NO    NO    extra held  held  paid  rank  NO    rank  held  NO    extra held  own   staff staff   staff sold
-network    NO    NO    NO    pay   NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    staff staff   NO    sold
-challenge  shop  shop  shop  shop  shop  paid  shop  shop  shop  shop  NO    extra held  own   staff staff   staff sold
-orderLimit NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff sold
-otherDate  NO    held  held  held  held  paid  rank  NO    rank  held  one   one   one   own   staff staff   staff sold
-otherHold  NO    held  held  held  held  NO    NO    NO    NO    NO    one   one   one   own   staff staff   staff sold
-coolDown   NO    held  held  held  held  paid  rank  drawn rank  NO    NO    NO    held  own   staff staff   staff sold
-ban        pay   pay   pay   pay   NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    staff staff   NO    sold
-person     NO    NO    extra held  held  NO    NO    NO    NO    NO    NO    extra NO    NO    staff staff   staff sold
-mailbox    pay   pay   pay   pay   NO    NO    NO    NO    NO    pay   NO    extra NO    NO    staff staff   staff sold
-card       pay   pay   pay   pay   NO    NO    pay   pay   pay   pay   NO    extra NO    NO    staff staff   staff sold
-addOns     NO    NO    NO    held  held  NO    plain plain plain held  NO    NO    NO    NO    NO    staff   staff sold
-spaces     NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff sold
-companion  NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff sold
-typeLimit  plain NO    extra NO    held  NO    plain plain plain held  NO    extra held  own   staff staff   staff sold
-typeCode   plain NO    extra NO    held  NO    plain plain plain held  NO    extra held  own   staff staff   staff sold
-tierLimit  NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  NO    staff staff   staff sold
-share      NO    held  extra held  held  NO    NO    drawn few   held  NO    extra held  NO    staff staff   staff sold
+           hold  swap  addOn types pay   late  wait  win   offer claim exch  later payEx undo  staff staffEx link  import right
+paused     NO    NO    NO    held  held  NO    NO    drawn NO    held  NO    NO    held  own   NO    NO      held  sold   NO
+closed     NO    NO    NO    held  held  NO    NO    NO    NO    held  NO    NO    held  own   staff staff   held  sold   NO
+restored   NO    NO    NO    held  NO    paid  NO    NO    NO    held  NO    NO    held  NO    NO    NO      NO    NO     NO
+cancelled  NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    NO      NO    NO     NO
+ballot     NO    NO    extra held  held  paid  NO    NO    NO    held  NO    extra held  own   staff staff   staff sold   first
+presale    NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff sold   first
+queue      NO    NO    extra held  held  paid  rank  NO    rank  held  NO    extra held  own   staff staff   staff sold   first
+network    NO    NO    NO    pay   NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    staff staff   NO    sold   pay
+challenge  shop  shop  shop  shop  shop  paid  shop  shop  shop  shop  NO    extra held  own   staff staff   staff sold   shop
+orderLimit NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff sold   first
+otherDate  NO    held  held  held  held  paid  rank  NO    rank  held  one   one   one   own   staff staff   staff sold   first
+otherHold  NO    held  held  held  held  NO    NO    NO    NO    NO    one   one   one   own   staff staff   staff sold   NO
+coolDown   NO    held  held  held  held  paid  rank  drawn rank  NO    NO    NO    held  own   staff staff   staff sold   first
+ban        pay   pay   pay   pay   NO    NO    NO    NO    NO    NO    NO    NO    NO    NO    staff staff   NO    sold   pay
+person     NO    NO    extra held  held  NO    NO    NO    NO    NO    NO    extra NO    NO    staff staff   staff sold   first
+mailbox    pay   pay   pay   pay   NO    NO    NO    NO    NO    pay   NO    extra NO    NO    staff staff   staff sold   first
+card       pay   pay   pay   pay   NO    NO    pay   pay   pay   pay   NO    extra NO    NO    staff staff   staff sold   first
+addOns     NO    NO    NO    held  held  NO    plain plain plain held  NO    NO    NO    NO    NO    staff   staff sold   plain
+spaces     NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff sold   first
+companion  NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  own   staff staff   staff sold   first
+typeLimit  plain NO    extra NO    held  NO    plain plain plain held  NO    extra held  own   staff staff   staff sold   first
+typeCode   plain NO    extra NO    held  NO    plain plain plain held  NO    extra held  own   staff staff   staff sold   first
+tierLimit  NO    NO    extra held  held  NO    NO    NO    NO    held  NO    extra held  NO    staff staff   staff sold   first
+share      NO    held  extra held  held  NO    NO    drawn few   held  NO    extra held  NO    staff staff   staff sold   first
 `
 
 var gateExemptions = map[string]string{
@@ -55,6 +55,7 @@ var gateExemptions = map[string]string{
 	"few":   "its network has too few entries in the ballot to reach a share",
 	"own":   "the ticket is paid for, and is not refunded",
 	"sold":  "another seller has sold the ticket already",
+	"first": "the seats and their price types are the holder's own, and are reserved for them",
 	"staff": "staff decide for themselves",
 }
 
@@ -226,6 +227,12 @@ var gatePlays = [pathCount]func(*gateScene) lastStep{
 	pathPaymentLink: func(s *gateScene) lastStep {
 		hold := &command.StaffHold{Selections: spacesAndParking(), Types: []holdfast.PriceTypeIndex{childType, childType}}
 		return s.payingLinkFor(hold, gateTraits)
+	},
+	pathFirstRight: func(s *gateScene) lastStep {
+		s.ok(&command.StartRenewal{Source: lastSeason, DeadlineMs: 8 * generalSaleMs})
+		s.ok(&command.PutRights{Lines: []command.RightLine{{Ticket: oldTicket(1, 1), Seat: gateSpaces[0], Type: childType},
+			{Ticket: oldTicket(1, 2), Seat: gateSpaces[1], Type: childType}}})
+		return s.wantingChildren(&command.ClaimRights{Buyer: gateBuyer, Tickets: []holdfast.TicketID{oldTicket(1, 1), oldTicket(1, 2)}})
 	},
 	pathImport: func(s *gateScene) lastStep {
 		return func() holdfast.Outcome {

@@ -305,8 +305,12 @@ func (m *Machine) pricePlan(e *event) {
 				taken = e.units.TakenInTier(tier) - e.countTier(p.before, tier) + p.countPricedBefore(e, i, tier)
 			}
 			p.prices[i] = e.spec.Price(tier, p.types[i], m.saleTimeMs(e), taken)
-			if e.season != nil {
+			switch {
+			case e.season == nil:
+			case e.units.Owner(unit) == p.hold:
 				p.prices[i] = e.priceForGames(unit, p.prices[i])
+			default: // it leaves the reservation of a first right, and that one's games
+				p.prices[i] = e.season.current.price(tier, p.prices[i], e.spec.Currency)
 			}
 		} else {
 			p.prices[i] = e.units.Price(unit)

@@ -83,6 +83,10 @@ func (m *Machine) unlinkHold(slot holdSlot) {
 // a later command can say why the hold is gone.
 func (m *Machine) endHold(slot holdSlot, endReason holdfast.Outcome) {
 	h := *m.state.holds.At(slot)
+	if h.ID.IsReservation() {
+		m.endReservation(slot)
+		return
+	}
 	from, _ := unitStateFor(h.State)
 
 	m.abandonAttempt(&h)
@@ -158,6 +162,9 @@ func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to hol
 	// A sale or a block can release the accessible seats.
 	if to == holdfast.Available || to != holdfast.Held && e.spec.Accessible.Allocation != holdfast.Public {
 		m.queueOffers(e)
+		if e.renewal != nil && to == holdfast.Available {
+			e.noteLooseSeat(unit)
+		}
 		if e.hasBallotPhase && (to == holdfast.Available || e.units.HasReleasedSeats()) {
 			m.restartBallotOffers(e, unit)
 		}

@@ -167,7 +167,7 @@ func (d *dateRun) obstacleOn(unit holdfast.SeatIndex) query.ImportRefusal {
 	switch h := s.holds.At(d.e.units.Owner(unit)); {
 	case s.expectedOf(h) != nil:
 		return query.ImportSeatInLink
-	case isOffer(h.ID):
+	case isOffer(h.ID), h.ID.IsReservation():
 		return query.ImportSeatOffered
 	}
 	return query.ImportSeatInBasket

@@ -151,6 +151,7 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	m.continueImports(holdfast.Clock(entry.ClockDeltaMicros))
 	m.continueOrderSweeps()
 	m.continueBallots()
+	m.continueRenewals()
 	m.makeWaitlistOffers()
 	m.sweepBuyers(entry.Count)
 	m.publishQueueChanges()

@@ -56,6 +56,8 @@ type machineDerived struct {
 	hasUnfinishedImports bool
 	// ballots lists those that are not finished, in the order of their events.
 	ballots []*ballot
+	// renewals lists the events whose renewal has not ended, in their order.
+	renewals []eventIndex
 }
 
 // recordsDerived has the links of eventDerived.payments and eventDerived.effects. A StateView has them too.
@@ -170,6 +172,9 @@ func (m *Machine) rebuildDerived(scope rebuildScope) {
 		e.changes = s.sortedChanges(e)
 		e.indexEmailed()
 		e.indexExternal()
+		if e.renewal != nil {
+			e.renewal.rebuild()
+		}
 		if e.queue != nil {
 			e.queue.listedJoins.Rebuild()
 			e.queue.networks.rebuild()
@@ -222,6 +227,7 @@ func (m *Machine) addDerived(firstEvent int, added *recordSlots) {
 	m.rebuildPersons(added)
 	m.rebuildScans(events)
 	m.listBallots()
+	m.listRenewals()
 	m.updateNextScheduled()
 }
 
@@ -301,6 +307,9 @@ func (m *Machine) rebuildWaitlists(events []*event, added *recordSlots) {
 func (m *Machine) rebuildHolds(added *recordSlots) {
 	s := &m.state
 	for slot, h := range container.Among(&s.holds, added.holds) {
+		if h.ID.IsReservation() {
+			continue
+		}
 		m.holdByID.Add(container.HashID(m.hashSeed, h.ID), slot)
 		if h.State == holdfast.HoldSold {
 			m.orderCounts.increment(h.Buyer)

@@ -13,6 +13,7 @@ func (m *Machine) applySchedule(e *event) {
 	m.applyEnd(e)
 	m.applyPhase(e)
 	m.advanceBallots(e)
+	m.advanceRenewal(e)
 	m.remindOfVouchers(e)
 	if e.season != nil && isDue(e.season.nextGameMs, m.state.wallMs) {
 		m.noteSeasons(e)
@@ -48,6 +49,7 @@ func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {
 		consider(e.season.nextGameMs)
 	}
 	consider(e.spec.NextChangeMs(nowMs))
+	consider(e.renewal.nextScheduledMs())
 	if e.spec.Status == eventspec.StatusDraft {
 		return earliestMs
 	}

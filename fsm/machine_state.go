@@ -146,6 +146,7 @@ func (s *eventRecords) freezeRecords(pin *container.Pin, events []*event) eventR
 		frozen.waitlist = slices.Clone(e.waitlist)
 		frozen.scans = container.FreezeSlab(&e.scans, pin)
 		frozen.ballots = freezeBallots(e.ballots, pin)
+		frozen.renewal = e.renewal.freeze(pin)
 		view.events[e.index] = &frozen
 	}
 	view.holds = container.FreezeSlab(&s.holds, pin)
@@ -349,6 +350,7 @@ type event struct {
 	orderSweeps orderSweeps // progress in processing the orders after a change, such as a cancellation
 
 	ballots []*ballot // those that it stores, which other dates may share: see ballot.go
+	renewal *renewal  // nil unless it gives first rights: see renewal.go
 
 	eventDerived
 	eventScratch
@@ -363,6 +365,8 @@ type eventScratch struct {
 	ownExternalPages map[*externalRecord]bool
 
 	expectedCopiedIn entryMark // see ownExpected
+
+	looseSeats []holdfast.SeatIndex // see noteLooseSeat; empty between two commands
 
 	exportWasTooLarge bool // of the show that begins with this date, so NextOffload does not propose it again
 }

@@ -173,6 +173,9 @@ func (m *Machine) pickImportedUnits(e *event, c *command.ImportOrder) (units []h
 		case state == holdfast.Sold, m.resales[resaleSeat{e.index, unit}] != 0, e.units.IsMarked(unit), !fitsGames:
 			return nil, e.refuse(c, &explanation{outcome: holdfast.SeatTaken, Field: "seat", Reason: "it is sold here",
 				Seats: []holdfast.SeatIndex{unit}})
+		case e.renewal.keepsSeat(unit):
+			return nil, e.refuse(c, &explanation{outcome: holdfast.SeatTaken, Field: "seat", Reason: "a first right has it",
+				Seats: []holdfast.SeatIndex{unit}})
 		case state == holdfast.Blocked && !e.units.CanUnblock(e.spec, []holdfast.SeatIndex{unit}):
 			return nil, holdfast.SelectionInvalid
 		case belongsToHold(state):

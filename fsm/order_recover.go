@@ -111,7 +111,8 @@ func (e *event) parseSaleRecord(b []byte) (p lostSale, ok bool) {
 // sold or blocked, a day is full, or the amount is not the one that the sale costs.
 func (m *Machine) recoverSale(e *event, c *command.ReportUnmatchedPayment) bool {
 	if !m.state.pausedAfterRestore || !c.Captured || e.Life.Over || e.spec.Status == eventspec.StatusCancelled ||
-		e.saleState == holdfast.SaleDraft || c.Hold.IsZero() || c.Attempt > holdfast.AttemptsMax ||
+		e.saleState == holdfast.SaleDraft && e.renewal == nil || c.Hold.IsZero() || c.Hold.IsReservation() ||
+		c.Attempt > holdfast.AttemptsMax ||
 		m.findAttempt(c.Hold, c.Attempt) != 0 {
 		return false
 	}

@@ -359,5 +359,8 @@ func (m *Machine) addOrder(e *event, o orderRecord) orderSlot {
 	m.updateEntriesAfterHold(m.state.holds.At(o.Hold), holdfast.OK)
 	m.removeFromWaitlist(e, buyer)
 	m.offerAgain(e)
+	if e.renewal != nil {
+		m.markClaimed(e, m.state.orders.At(slot))
+	}
 	return slot
 }

@@ -17,6 +17,7 @@ const (
 	subjectTransfer                           // the transfer whose friend gets the email
 	subjectBallotEntry                        // the entry whose entrant gets the email
 	subjectVoucherUse                         // the use that an EffectVoucher settles
+	subjectRight                              // the reservation of the first right whose holder gets the email
 )
 
 func aboutOffer(id holdfast.HoldID) effectSubject      { return effectSubject{subjectOffer, id} }
@@ -25,6 +26,7 @@ func aboutTransfer(x *transferRecord) effectSubject    { return effectSubject{su
 func aboutBallotEntry(x *ballotEntry) effectSubject    { return effectSubject{subjectBallotEntry, x.ID} }
 
 func (s effectSubject) offer() holdfast.HoldID              { return s.idIf(subjectOffer) }
+func (s effectSubject) right() holdfast.HoldID              { return s.idIf(subjectRight) }
 func (s effectSubject) unsoldHold() holdfast.HoldID         { return s.idIf(subjectUnsoldHold) }
 func (s effectSubject) transfer() holdfast.TransferID       { return s.idIf(subjectTransfer) }
 func (s effectSubject) ballotEntry() holdfast.BallotEntryID { return s.idIf(subjectBallotEntry) }
@@ -52,6 +54,8 @@ func (x *effectRecord) subjectKind() subjectKind {
 		if x.Order == 0 { // the cancelled link of a change is a topic of its purchase
 			return subjectUnsoldHold
 		}
+	case holdfast.NotificationFirstRight, holdfast.NotificationFirstRightReminder:
+		return subjectRight
 	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotLost, holdfast.NotificationBallotReminder:
 		return subjectBallotEntry
 	}

@@ -148,7 +148,12 @@ func (m *Machine) holdForLateSale(e *event, id holdfast.HoldID, request gateRequ
 	types []holdfast.PriceTypeIndex, prices []int64, quote *eventspec.Quote) holdSlot {
 	request.rules = rulesOfPath[pathLatePayment]
 	request.countsFor = request.traits[holdfast.Network]
-	if m.planAgain(e, request, units, types) != holdfast.OK {
+	plan := m.planAgain
+	isClaim := m.isLateClaim(e, id, units)
+	if isClaim {
+		plan = m.planLateClaim
+	}
+	if plan(e, request, units, types) != holdfast.OK {
 		return 0
 	}
 	for i, minor := range prices {
@@ -169,7 +174,12 @@ func (m *Machine) holdForLateSale(e *event, id holdfast.HoldID, request gateRequ
 	if buyer == 0 {
 		buyer = m.addBuyer(e, request.buyer)
 	}
-	return m.addPlannedHold(e, id, buyer, m.state.clock+1)
+	m.endReservations(e, m.plan.units...)
+	slot := m.addPlannedHold(e, id, buyer, m.state.clock+1)
+	if isClaim {
+		m.state.holds.Edit(slot).TermsVersion = 0
+	}
+	return slot
 }
 
 // sellCaptured turns a hold that was made again into the paid order of a captured payment.

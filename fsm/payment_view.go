@@ -243,7 +243,7 @@ func (s *state) effectView(slot effectSlot) holdfast.Effect {
 	}
 	v.Tickets = x.Tickets.numbers()
 	v.Also = s.topicViews(x)
-	v.Hold = cmp.Or(x.Subject.offer(), x.Subject.unsoldHold())
+	v.Hold = cmp.Or(x.Subject.offer(), x.Subject.unsoldHold(), x.Subject.right())
 	v.Transfer = x.Subject.transfer()
 	v.BallotEntry = x.Subject.ballotEntry()
 	if x.Kind == holdfast.EffectVoucher {

@@ -143,6 +143,10 @@ var machineAnswers = query.Table(
 	query.Answer(query.BallotEntry, answerBallotEntry),
 	query.Answer(query.Entrants, answerEntrants),
 	query.Answer(query.Waitlist, answerWaitlist),
+	query.Answer(query.Renewal, answerRenewal),
+	query.Answer(query.Rights, answerRights),
+	query.Answer(query.AllRights, answerAllRights),
+	query.Answer(query.OpenRenewals, answerOpenRenewals),
 	query.Answer(query.Code, func(m *Machine, c *query.Call, q query.CodeRequest) (holdfast.Code, error) {
 		code, ok := m.Code(c.Event, q.Code)
 		if !ok {

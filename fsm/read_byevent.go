@@ -36,7 +36,7 @@ func (s *state) unsoldHoldsOf(e *event) iter.Seq[*holdRecord] {
 				continue
 			}
 			h := s.holds.At(e.units.Owner(unit))
-			if h.FirstUnit == unit && h.State != holdfast.HoldSold && !yield(h) {
+			if h.FirstUnit == unit && h.State != holdfast.HoldSold && !h.ID.IsReservation() && !yield(h) {
 				return
 			}
 		}

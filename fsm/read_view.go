@@ -65,6 +65,7 @@ func (m *Machine) HasTimers() bool {
 	return m.holdTimers.Len() > 0 || m.sessionTimers.Len() > 0 || m.delayedEffects.Len() > 0 ||
 		m.state.commandOutcomes.Len() > 0 || m.hasUnfinishedImports ||
 		m.coolDownsEndAt > m.state.clock || slices.ContainsFunc(m.ballots, m.hasWork) ||
+		slices.ContainsFunc(m.renewals, m.renewalHasWork) ||
 		slices.ContainsFunc(m.state.events, func(e *event) bool {
 			return m.hasOpenTurns(e) || m.orderSweepMayContinue(e)
 		})

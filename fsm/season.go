@@ -114,8 +114,8 @@ func (e *event) canBeGame() bool {
 	return e.season == nil && len(e.spec.Days) == 0 && !e.spec.Vouchers.Enabled && e.spec.Status != eventspec.StatusDeleted
 }
 
-// hasBuyers reports whether the event has a hold or an order.
-func (e *event) hasBuyers() bool { return e.holdCount > 0 || len(e.orders) > 0 }
+// hasBuyers reports whether the event has a hold, an order or first rights.
+func (e *event) hasBuyers() bool { return e.holdCount > 0 || len(e.orders) > 0 || e.renewal != nil }
 
 // hasSeasonOrders reports whether a season of the game, which is not cancelled, has orders.
 func (s *state) hasSeasonOrders(game *event) bool {

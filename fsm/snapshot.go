@@ -237,11 +237,11 @@ func (s *state) validHold(slot holdSlot, h *holdRecord) bool {
 		sold == s.orders.Has(h.Order) && (sold || h.Order == 0) && s.validDeadline(h)
 }
 
-// validDeadline reports whether the hold's deadline is in the future. A hold that is sold or being cancelled may also
-// have no deadline.
+// validDeadline reports whether the hold's deadline is in the future. A reservation, and a hold that is sold or being
+// cancelled, may also have no deadline.
 func (s *state) validDeadline(h *holdRecord) bool {
 	return h.Deadline > s.clock ||
-		h.Deadline == 0 && (h.State == holdfast.HoldSold || h.State == holdfast.HoldCancelling)
+		h.Deadline == 0 && (h.State == holdfast.HoldSold || h.State == holdfast.HoldCancelling || h.ID.IsReservation())
 }
 
 // New returns an empty machine, which expects the first entry of the shard's log.

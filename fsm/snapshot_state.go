@@ -136,6 +136,7 @@ func (e *event) fields(c *wire.Codec) {
 			wire.Uint(c, 2, &a.end)
 		})
 	})
+	e.renewalField(c, 20)
 	if c.Reading() && (e.id == 0 || e.spec == nil || e.saleState > holdfast.SaleClosed || !e.areConsistent() || !e.hasValidExpected()) {
 		c.Fail("event %d, whose sale is %s, has invalid records", e.id, e.saleState)
 	}

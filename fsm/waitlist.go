@@ -192,7 +192,10 @@ func (m *Machine) leaveWaitlist(c *command.LeaveWaitlist) holdfast.Outcome {
 
 // makeWaitlistOffers offers available units to the ballots and the waitlist of each event that markOffersDue has flagged.
 func (m *Machine) makeWaitlistOffers() {
-	m.settleSeasons()                                 // they decide which seats are available
+	m.settleSeasons() // they decide which seats are available
+	for _, e := range m.eventsWithOffersDue {
+		m.reserveLooseSeats(e)
+	}
 	for i := 0; i < len(m.eventsWithOffersDue); i++ { // a ballot that ends its pass adds its other dates
 		e := m.eventsWithOffersDue[i]
 		ballotGoesFirst := e.hasBallotPhase && !m.state.pausedAfterRestore && m.offerToBallots(e)
@@ -400,7 +403,7 @@ func (m *Machine) markOffersDue(e *event) {
 
 // queueOffers lists the event for makeWaitlistOffers, if anyone may be waiting.
 func (m *Machine) queueOffers(e *event) {
-	if len(e.waitlist) > 0 || e.hasBallotPhase {
+	if len(e.waitlist) > 0 || e.hasBallotPhase || e.renewal != nil {
 		m.listForOffers(e)
 	}
 }

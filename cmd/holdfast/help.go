@@ -12,7 +12,7 @@ const gettingStarted = "Getting started"
 // helpGroups are the headings of "holdfast --help". Each lists its commands in the order in which people first need them.
 var helpGroups = []struct{ title, commands string }{
 	{gettingStarted, "demo serve login logout version help completion"},
-	{"For organizers: events and sales", "event venue code queue waitlist ballot review rehearse rehearsal"},
+	{"For organizers: events and sales", "event venue code queue waitlist ballot renewal review rehearse rehearsal"},
 	{"For organizers: orders and money", "order payment-link voucher hold checkin turnstile import bank report payments audit"},
 	{"For organizers: the organization", "profile defaults translation user invitation api-key webhook"},
 	{"For operators", "settings cluster node frontend ca backup archive organization person bench debug"},

@@ -18,7 +18,8 @@ func (t NotificationReason) EmailPriority() EmailPriority {
 		return EmailOffer
 	case NotificationMessage, NotificationPostponed, NotificationVenueChanged, NotificationEventChanged,
 		NotificationEventCancelled, NotificationBanned, NotificationBanLifted, NotificationRefunded,
-		NotificationBallotLost, NotificationBallotReminder, NotificationWaitlistMessage, NotificationWaitlistCancelled:
+		NotificationBallotLost, NotificationBallotReminder, NotificationWaitlistMessage, NotificationWaitlistCancelled,
+		NotificationFirstRight, NotificationFirstRightReminder:
 		return EmailBulk
 	}
 	return EmailTransactional
@@ -29,7 +30,7 @@ func (t NotificationReason) EmailPriority() EmailPriority {
 func (t NotificationReason) StopsAfterComplaint() bool {
 	switch t {
 	case NotificationMessage, NotificationBallotLost, NotificationBallotReminder, NotificationWaitlistMessage,
-		NotificationWaitlistCancelled:
+		NotificationWaitlistCancelled, NotificationFirstRightReminder:
 		return true
 	}
 	return false

@@ -202,6 +202,13 @@ const (
 	// BuyerStillNeeded: the purchase has a ticket, an outstanding refund or a pending change on a later or upcoming date.
 	BuyerStillNeeded Outcome = 252
 
+	// RenewalNotOpen: the event has no renewal, or its deadline has passed.
+	RenewalNotOpen Outcome = 210
+	// RightNotOpen: a ticket has no first right in the event, or that was claimed or declined.
+	RightNotOpen Outcome = 211
+	// RightInPayment: an earlier claim has the seat of a first right, and its payment or bank transfer has begun.
+	RightInPayment Outcome = 212
+
 	// BallotOnly: the current phase is a ballot, so buyers can neither choose seats nor join the waitlist.
 	BallotOnly Outcome = 86
 	// BallotNotOpen: the event has no such ballot now: none that takes entries, or none that waits for its draw.
@@ -405,7 +412,8 @@ func Outcomes() []Outcome {
 		EventsFull, KeysFull, NotAnOwner, ProfileChanged, BankRecordChanged, InvitationUnknown, WebhookUnknown,
 		VenueUnknown, NameTaken, CustomerChanged, CustomersFull,
 		OrganizationFull, UsersFull, ImagesFull, CodesFull, EventMigrated, EventNotMigratable, EventOffloaded,
-		EventNotFinished, BallotOnly, BallotNotOpen, QueueNotOpen, QueueEnded, QueueConflict, QueueNotDrawn,
+		EventNotFinished, RenewalNotOpen, RightNotOpen, RightInPayment,
+		BallotOnly, BallotNotOpen, QueueNotOpen, QueueEnded, QueueConflict, QueueNotDrawn,
 		QueueFull, BeaconPending, BeaconInvalid,
 		QueueProofInvalid, QueueEntryUsed, TurnPending, TurnDeferred, TurnMissed, QueuePaused, SessionsFull,
 		SessionRequired, CodeRequired, CodeInvalid, CodeUsedUp, SelectionInvalid, HoldTooLarge, HoldUnknown,
@@ -684,8 +692,12 @@ var outcomeTexts = map[Outcome]outcomeText{
 	WaitlistNotNeeded: {"waitlist_not_needed", "matching seats are available: wait for your turn in the queue"},
 	WaitlistFull:      {"waitlist_full", "the waitlist is full; you were not added"},
 	BallotOnly:        {"ballot_only", "these tickets are allocated by ballot; no seats were reserved"},
-	BallotNotOpen:     {"ballot_not_open", "the ballot is not open for this; nothing was changed"},
-	BallotFull:        {"ballot_full", "the ballot is full; you were not entered"},
+	RenewalNotOpen:    {"renewal_not_open", "the event has no renewal, or its deadline has passed; nothing was changed"},
+	RightNotOpen:      {"right_not_open", "a ticket has no first right here, or it was claimed or declined; nothing was changed"},
+	RightInPayment: {"right_in_payment",
+		"a payment for one of these seats has begun; nothing was changed: complete it, or wait until it has ended"},
+	BallotNotOpen: {"ballot_not_open", "the ballot is not open for this; nothing was changed"},
+	BallotFull:    {"ballot_full", "the ballot is full; you were not entered"},
 	SeatingPlanSealed: {"seating_plan_sealed",
 		"the ballot is being drawn, so its seats and codes cannot change; nothing was changed: try again after the result"},
 	PaymentsPaused: {

@@ -48,6 +48,9 @@ const pinnedOutcomes = `
 181 event_not_migratable
 182 event_offloaded
 183 event_not_finished
+210 renewal_not_open
+211 right_not_open
+212 right_in_payment
 86 ballot_only
 87 ballot_not_open
 70 queue_not_open

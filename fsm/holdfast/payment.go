@@ -283,6 +283,10 @@ const (
 
 	NotificationVoucherReplaced NotificationReason = 49 // staff have given a voucher a new code; no webhook
 	NotificationVoucherExpiring NotificationReason = 50 // no webhook
+
+	// Only the holders of first rights get the following. Effect.Hold is the ReservationID of one of their rights.
+	NotificationFirstRight         NotificationReason = 51
+	NotificationFirstRightReminder NotificationReason = 52
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
@@ -292,7 +296,8 @@ var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancel
 	"refund_retried", "details_changed", "erased", "transfer_cancelled", "dispute_inquiry", "ballot_offer", "ballot_lost",
 	"ballot_reminder", "banned", "invoice_part_paid", "payment_corrected", "add_ons_bought", "payment_returned",
 	"payment_reversed", "ban_lifted", "payment_link", "payment_link_cancelled", "waitlist_message", "waitlist_cancelled",
-	"bank_details_changed", "bank_transfer_reminder", "voucher_replaced", "voucher_expiring"}
+	"bank_details_changed", "bank_transfer_reminder", "voucher_replaced", "voucher_expiring",
+	"first_right", "first_right_reminder"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))

@@ -389,7 +389,10 @@ var accessTable = map[string]access{
 		signedIn: refused(404),
 		form:     noFields,
 	},
-	"GET /e/{event}/offer": everybody(own(200)),
+	// Without a link or a session they lead to the sign-in. TestHoldersBuyOrDeclineTheirSeatsBeforeTheSale has links.
+	"GET /e/{event}/renew":  everybody(own(303)),
+	"POST /e/{event}/renew": {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},
+	"GET /e/{event}/offer":  everybody(own(200)),
 	"POST /e/{event}/offer": {
 		stranger: refused(403),
 		other:    refused(404),

@@ -1602,6 +1602,139 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Rehearsal"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/renewal:
+    get:
+      operationId: getRenewal
+      summary: "Count the seats that are claimed, declined and not answered"
+      description: "It reads the state of an event's renewal. It is not found if there is none. Roles: owner, box-office, support, auditor, viewer. Command: holdfast renewal show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Renewal"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: startRenewal
+      summary: "Reserve their own seats for the holders of another event, and email them"
+      description: "It reserves each holder's own seat until a deadline, and emails them. Seats are matched by name, and standing places by their section. In a draft, the emails wait until it is published. It is safe to repeat: it then adds only the tickets that have no right yet, and keeps the later deadline. Roles: owner. Command: holdfast renewal start."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RenewalRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RenewalPlan"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/renewal/deadline:
+    put:
+      operationId: extendRenewal
+      summary: "Give the holders more time"
+      description: "It moves the deadline to a later time. Holders who have not answered get another reminder before it. Roles: owner. Command: holdfast renewal extend."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RenewalDeadline"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Renewal"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/renewal/declines:
+    post:
+      operationId: declineRights
+      summary: "Release the reserved seats that a caller does not want"
+      description: "It gives up some rights for good. It is safe to repeat. Roles: owner, box-office, support. Command: holdfast renewal decline."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RightsChoice"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/renewal/emails:
+    post:
+      operationId: emailRights
+      summary: "Send a holder their link again"
+      description: "It sends the present holder of a ticket the email with all their open rights again. Roles: owner, box-office, support. Command: holdfast renewal email."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RightAction"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/renewal/end:
+    post:
+      operationId: endRenewal
+      summary: "End the first rights now, and release the seats that are left"
+      description: "It makes the deadline pass now. It is safe to repeat. Only in a draft can another renewal be started afterwards. Roles: owner. Command: holdfast renewal end."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/renewal/export:
+    get:
+      operationId: exportRights
+      summary: "Download all holders with their answers"
+      description: "It downloads a row for each holder's ticket. One whose seat could not be reserved has the state none. Roles: owner, box-office, support, auditor. Command: holdfast renewal export."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: format, in: query, required: false, description: "csv, xlsx, or json, which is the default", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/renewal/holds:
+    post:
+      operationId: claimRights
+      summary: "Hold a caller's reserved seats at the box office"
+      description: "It puts the seats of some rights into a hold of the box office, for Sell or SendPaymentLink. If that hold ends unsold, they are reserved again. Roles: owner, box-office. Command: holdfast renewal claim."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RightsAction"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/renewal/previews:
+    post:
+      operationId: previewRenewal
+      summary: "Show whose seats could not be reserved, and who has no email address"
+      description: "It says what StartRenewal would do now, and changes nothing. Roles: owner. Command: holdfast renewal preview."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RenewalRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RenewalPlan"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/renewal/rights:
+    get:
+      operationId: listRights
+      summary: "List who has claimed, declined or not answered"
+      description: "It lists the first rights with their present holders, in the order in which they were given. Roles: owner, box-office, support, auditor. Command: holdfast renewal list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: state, in: query, required: false, description: "only those that are open, in_checkout, claimed, declined or expired", schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RightList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/renewal/searches:
+    post:
+      operationId: findRights
+      summary: "Find a caller's first rights, by name, address, order code or seat"
+      description: "It lists the first rights of the orders that FindOrders finds in the renewal's sources. Roles: owner, box-office, support, auditor. Command: holdfast renewal find."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RightSearch"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RightList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/repeat:
     post:
       operationId: repeatDate
@@ -5032,6 +5165,62 @@ components:
       type: object
       required: [hold, state]
       description: ReleasedHold is a hold that has ended.
+    Renewal:
+      properties:
+        state: {type: string, description: 'open, releasing or ended'}
+        from: {items: {type: string}, type: array, description: the ids of the sources}
+        deadline: {type: string, format: date-time}
+        remind_at: {type: string, format: date-time, description: missing once the reminder has begun}
+        incomplete: {type: boolean, description: 'A start was interrupted, or is at work. Repeat it.'}
+        awaits_publication: {type: boolean, description: 'The event is a draft, so no email is sent yet.'}
+        holders: {type: integer}
+        seats: {type: integer, description: the sum of the next three}
+        claimed: {type: integer}
+        declined: {type: integer}
+        unanswered: {type: integer}
+        unsent: {type: integer, description: seats whose holders have yet to be emailed}
+      type: object
+      required: [state, from, deadline, holders, seats, claimed, declined, unanswered, unsent]
+      description: Renewal is the state of an event's renewal.
+    RenewalDeadline:
+      properties:
+        deadline: {type: string, description: as in RenewalRequest}
+      additionalProperties: false
+      type: object
+      required: [deadline]
+      description: RenewalDeadline has the new deadline.
+    RenewalPlan:
+      properties:
+        holders: {type: integer, description: who get a new right}
+        seats: {type: integer, description: that are reserved for them}
+        earlier: {type: integer, description: tickets that had their right before}
+        without_seat: {type: integer, description: 'Tickets whose seat cannot be reserved, and those that get theirs although their holder has no email address.'}
+        without_email: {type: integer}
+        problems: {items: {$ref: '#/components/schemas/RenewalProblem'}, type: array, description: The first 200 of each of the two.}
+      type: object
+      required: [holders, seats, earlier, without_seat, without_email, problems]
+      description: RenewalPlan counts the valid tickets of the source, and what a start does or has done for them.
+    RenewalProblem:
+      properties:
+        ticket: {type: string}
+        from: {type: string, description: the id of its event}
+        from_order: {type: string, description: the code of its order}
+        name: {type: string}
+        email: {type: string}
+        void: {type: boolean, description: 'it is no longer valid, so only staff can use its right'}
+        seat: {type: string, description: in the source}
+        problem: {type: string, description: 'missing, blocked, sold, held, full (a standing section) or no_email'}
+      type: object
+      required: [ticket, from, from_order, seat, problem]
+      description: RenewalProblem is a ticket whose holder needs a call or a letter.
+    RenewalRequest:
+      properties:
+        from: {type: string, description: the name of an event of the same organization}
+        deadline: {type: string, description: 'At the venue, such as "2028-06-30 23:59", or with an offset. A preview needs none, nor does a renewal that is open.'}
+      additionalProperties: false
+      type: object
+      required: [from]
+      description: RenewalRequest names the holders who get a first right.
     Repetition:
       properties:
         weeks: {type: integer, description: for how many weeks after the date}
@@ -5085,6 +5274,56 @@ components:
       type: object
       required: [group, kind, label, orders, tickets, people, entries, refusals, holds, held_tickets, waitlisted, score, suspicious, decision]
       description: ReviewGroup has the figures of the orders and entries that share one trait.
+    Right:
+      properties:
+        ticket: {type: string}
+        from: {type: string, description: the id of its event}
+        from_order: {type: string, description: the code of its order}
+        name: {type: string}
+        email: {type: string}
+        void: {type: boolean, description: 'it is no longer valid, so only staff can use its right'}
+        seat: {type: string}
+        state: {type: string, description: 'open, in_checkout, claimed, declined or expired'}
+        order: {type: string, description: the code of the order that has claimed it}
+      type: object
+      required: [ticket, from, from_order, seat, state]
+      description: Right is the first right of one ticket.
+    RightAction:
+      properties:
+        ticket: {type: string}
+      additionalProperties: false
+      type: object
+      required: [ticket]
+      description: RightAction names one right by Holder.Ticket.
+    RightList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Right'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      type: object
+      required: [items, has_more]
+      description: RightList is a page of rights.
+    RightSearch:
+      properties:
+        query: {type: string}
+      additionalProperties: false
+      type: object
+      required: [query]
+      description: RightSearch has what a caller has said.
+    RightsAction:
+      properties:
+        tickets: {items: {type: string}, type: array}
+      additionalProperties: false
+      type: object
+      required: [tickets]
+      description: RightsAction is RightsChoice with an idempotency key.
+    RightsChoice:
+      properties:
+        tickets: {items: {type: string}, type: array}
+      additionalProperties: false
+      type: object
+      required: [tickets]
+      description: RightsChoice names rights by Holder.Ticket.
     SalePoint:
       properties:
         at_ms: {type: integer}

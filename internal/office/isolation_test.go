@@ -115,6 +115,7 @@ var plainTypes = []reflect.Type{reflect.TypeFor[holdfast.QueueSecret](), reflect
 	reflect.TypeFor[organization.EncryptedSecret](), reflect.TypeFor[[holdfast.PersonSaltBytes]byte](),
 	reflect.TypeFor[holdfast.Trait](), reflect.TypeFor[holdfast.Traits](), reflect.TypeFor[holdfast.BankEntryID](),
 	reflect.TypeFor[holdfast.TransferID](), reflect.TypeFor[[8]byte](), // an import takes only new transfers of its own event; digests
+	reflect.TypeFor[[32]byte](), // the hash of a date's image, which is public
 	// The use of a voucher is looked up within one event, or one voucher.
 	reflect.TypeFor[holdfast.VoucherUseID](),
 	reflect.TypeFor[holdfast.ScanID](), reflect.TypeFor[command.ImportID](), reflect.TypeFor[holdfast.IdempotencyKey]()} // each event has its own

@@ -317,6 +317,7 @@ func (f *frontendFlags) effectHandlers(
 		BounceKeys:      f.Secret.BounceKeys,
 		PublicURL:       f.PublicURL,
 		PaymentLinkPath: f.Secret.PaymentLinkPath,
+		RenewalPath:     f.Secret.RenewalPath,
 		OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
 			return f.PublicURL + f.Secret.OfferPath(event, offer)
 		},

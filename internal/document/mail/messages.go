@@ -297,6 +297,9 @@ func compose(
 	case holdfast.NotificationWaitlistMessage, holdfast.NotificationWaitlistCancelled:
 		message, err = toWaitlist(data, reason, tr)
 		return message, true, err
+	case holdfast.NotificationFirstRight, holdfast.NotificationFirstRightReminder:
+		message, err = aboutFirstRights(data, reason, name, tr)
+		return message, true, err
 	case holdfast.NotificationPaymentReturned:
 		message, err = paymentReturned(data, name, tr)
 		return message, true, err

@@ -39,6 +39,8 @@ type ReceiptsConfig struct {
 	PublicURL   string
 	// PaymentLinkPath makes payment links, below PublicURL. If nil, they are not emailed.
 	PaymentLinkPath func(holdfast.EventRef, holdfast.HoldID) string
+	// RenewalPath makes the links to first rights, below PublicURL. If nil, they are not emailed.
+	RenewalPath func(holdfast.EventRef, holdfast.EmailHash) string
 	// SubscribePath makes the link that confirms a consent to marketing, below PublicURL. It needs Customers. If nil, no consent
 	// from a checkout counts.
 	SubscribePath func(holdfast.EventRef, holdfast.OrderID) string
@@ -106,7 +108,11 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	if notification.Reason == holdfast.NotificationPaymentLink || data.isOfTransfer() {
 		lookup = r.cfg.Vault.LookupLinkRecipient
 	}
-	to, found, err := lookup(ctx, r.cfg.PersonalData, notification.Event, notification.Recipient())
+	event := notification.Event
+	if data.recipient.Event != 0 {
+		event = holdfast.EventRef{ID: data.recipient.Event}
+	}
+	to, found, err := lookup(ctx, r.cfg.PersonalData, event, cmp.Or(data.recipient.Hold, notification.Recipient()))
 	if notification.Reason == holdfast.NotificationAddressChanged {
 		to = person.Person{Email: to.PreviousEmail, Language: to.Language}
 	}
@@ -377,6 +383,10 @@ type messageData struct {
 	hasPasses            bool                      // the reader may have saved a ticket to a wallet
 	paymentLink          *ordersummary.PaymentLink // nil unless the email is about one
 
+	// Only an email about first rights has the following. Its reader is known to another event.
+	rightsEnd time.Time
+	recipient person.Record
+
 	// Only an email about an order has the following.
 	purchase  ordersummary.Purchase
 	topics    []holdfast.EmailTopic // those that are still true, the main one first
@@ -428,6 +438,8 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 		if notification.Order == (holdfast.OrderID{}) {
 			return r.readPaymentLink(ctx, notification)
 		}
+	case holdfast.NotificationFirstRight, holdfast.NotificationFirstRightReminder:
+		return r.readFirstRights(ctx, notification)
 	case holdfast.NotificationWaitlistMessage, holdfast.NotificationWaitlistCancelled:
 		event, err := r.cfg.Orders.WithoutOrder(ctx, notification.Event)
 		if err != nil || event.EventCancelled() && notification.Reason == holdfast.NotificationWaitlistMessage {

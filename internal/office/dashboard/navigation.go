@@ -37,6 +37,7 @@ var eventTabs = []tabGroup{
 		{"All orders", "/orders", orderReaders},
 		{"Email ticket holders", "/write", orderReaders},
 		{"Import", "/import", owners},
+		{"Renewal", renewalPath, orderReaders},
 		{"Waitlist", "/waitlist", organizer.Reviewers},
 		{"Fraud review", "/review", organizer.Reviewers},
 	}},

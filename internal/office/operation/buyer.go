@@ -43,7 +43,11 @@ func changeBuyer(c *Call, in *organizer.BuyerChange) error {
 			return err
 		}
 	}
-	return c.correctBuyer(&o, correction)
+	err = c.correctBuyer(&o, correction)
+	if err == nil && !address.IsZero() && address != o.Person.Email {
+		c.emailRightsOf(&o.Order)
+	}
+	return err
 }
 
 // renameTicket returns the buyer's answers with another name on a personalized ticket.

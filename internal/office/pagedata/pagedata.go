@@ -24,6 +24,8 @@ var (
 	// DateSummaries lists the dates of a show by their start, without reading them. Every page of a date needs it, so it does not
 	// count against the rate limit.
 	DateSummaries = unlimited(define[holdfast.EventFilter, []holdfast.EventSummary]("dateSummaries", organizer.AllStaff))
+	// NewestEvents lists the organization's latest events, the newest first.
+	NewestEvents = define[organizer.None, []holdfast.EventSummary]("newestEvents", organizer.Owners)
 	// Events reads a page of the organization's events, with the figures of those that are in memory.
 	Events = define[holdfast.EventFilter, EventPage]("events", organizer.AllStaff)
 	// DoorDuties reads the coming dates that name a user as door staff.

@@ -88,6 +88,7 @@ var (
 	HolderLink         = define("holder link")
 	OfferLink          = define("offer link")
 	PaymentLink        = define("payment link")
+	RenewalLink        = define("renewal link")
 	SubscribeLink      = define("subscribe link")
 	UnsubscribeLink    = define("unsubscribe link")
 	LeaveListLink      = define("leave list link")

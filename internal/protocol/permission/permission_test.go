@@ -47,11 +47,16 @@ func ownedBy(organization string) func(holdfast.EventID) (string, error) {
 
 // bare returns an encoded command that consists of a header only. For most kinds, the access check reads nothing else.
 func bare(kind command.Kind) []byte {
-	b := binary.LittleEndian.AppendUint16(nil, 21)
-	if kind.MayBeLong() {
-		b = binary.LittleEndian.AppendUint32([]byte{0xFF, 0xFF}, 21)
+	header := append([]byte{byte(kind)}, make([]byte, 20)...)
+	if kind >= 128 {
+		header[0] = 0
+		header = append(header, byte(kind))
 	}
-	return append(append(b, byte(kind)), make([]byte, 20)...)
+	b := binary.LittleEndian.AppendUint16(nil, uint16(len(header)))
+	if kind.MayBeLong() {
+		b = binary.LittleEndian.AppendUint32([]byte{0xFF, 0xFF}, uint32(len(header)))
+	}
+	return append(b, header...)
 }
 
 func TestUsersReserveVouchersButDoNotSettleThem(t *testing.T) {

@@ -36,6 +36,10 @@ func (c *Call) HideHashes(answer any) {
 		for i := range *a {
 			c.HideHashes(&(*a)[i])
 		}
+	case *[]holdfast.Right:
+		for i := 0; i < len(*a) && c.Role&readsOrderHashes == 0; i++ {
+			(*a)[i].Order = 0
+		}
 	case *holdfast.Purchase:
 		c.HideHashes(&a.Orders)
 	case *OrderPage:

@@ -73,6 +73,9 @@ var reversals = map[string]struct{ toldBy, why string }{
 	"offered":         {why: isAnOffer},
 	"ballot_offer":    {why: isAnOffer},
 	"ballot_reminder": {why: isAnOffer},
+
+	"first_right":          {why: isAnOffer},
+	"first_right_reminder": {why: isAnOffer},
 }
 
 const (

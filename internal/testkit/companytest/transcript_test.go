@@ -474,6 +474,12 @@ var notInTranscript = map[string]string{
 	"operation listBankTransfers": inTransferTests, "operation recordBankTransfer": inTransferTests,
 	"email bank_transfer_reminder": inTransferTests,
 
+	"operation previewRenewal": inRenewalTests, "operation startRenewal": inRenewalTests, "operation getRenewal": inRenewalTests,
+	"operation extendRenewal": inRenewalTests, "operation endRenewal": inRenewalTests, "operation listRights": inRenewalTests,
+	"operation findRights": inRenewalTests, "operation exportRights": inRenewalTests, "operation claimRights": inRenewalTests,
+	"operation declineRights": inRenewalTests, "operation emailRights": inRenewalTests,
+	"email first_right": inRenewalTests, "email first_right_reminder": inRenewalTests,
+
 	"email voucher_expiring": "it comes after a year at the earliest; see voucher_shop_test.go of fsm",
 
 	"request getVouchers": inVoucherTests, "request postVoucher": inVoucherTests, "request deleteVoucher": inVoucherTests,
@@ -493,6 +499,8 @@ var notInTranscript = map[string]string{
 const inTransferTests = "a transfer takes days; see checkout_banktransfer_test.go of frontend"
 
 const inImportTests = "the company has no turnstiles and no mailing list; see import_test.go of checkouthttp"
+
+const inRenewalTests = "the company sells no season; see shop_renewal_test.go of frontend"
 
 const onlyWebhook = "only webhooks get it"
 

@@ -170,7 +170,9 @@ func withOtherKinds(all []generator) []generator {
 	for _, kind := range shardKinds() {
 		// The jobs of imports have a model of their own: see TestGeneratedFilesAgreeWithAPlainModel.
 		isImportJob := kind == command.KindFor[command.StartImport]()
-		if isImportJob || slices.ContainsFunc(all, func(g generator) bool { return g.kind == kind }) {
+		// So have renewals: see TestFirstRightsKeepTheirSeats in package fsm.
+		isRenewal := kind == command.KindFor[command.StartRenewal]()
+		if isImportJob || isRenewal || slices.ContainsFunc(all, func(g generator) bool { return g.kind == kind }) {
 			continue
 		}
 		all = append(all, generator{kind, "other", 8, func(d *driver, t *dice, h command.Header, e *modelEvent) command.Command {

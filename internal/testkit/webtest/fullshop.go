@@ -198,6 +198,7 @@ func (s *FullShop) effectHandlers(g *Cluster) map[holdfast.EffectKind]paymentwor
 	reader := ordersummary.NewOrderReader(g.Client)
 	config := mail.ReceiptsConfig{Orders: reader, PersonalData: person.StoreOf(g.Client),
 		Vault: s.Vault, Sender: s, OrderLink: Secrets.OrderPath, PaymentLinkPath: Secrets.PaymentLinkPath, BounceKeys: Secrets.BounceKeys,
+		RenewalPath: Secrets.RenewalPath,
 		FriendLinks: Secrets, SubscribePath: Secrets.SubscribePath, Customers: customer.Store{Client: g.Client, Vault: s.Vault}}
 	withoutCodes, err := mail.NewReceipts(config)
 	must(t, err)

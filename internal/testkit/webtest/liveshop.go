@@ -184,6 +184,7 @@ func (s *LiveShop) emailHandlers(vault *person.Vault) map[holdfast.EffectKind]pa
 			return site + s.Secrets.OrderPath(event, order, ticketVersion)
 		},
 		PaymentLinkPath: s.Secrets.PaymentLinkPath,
+		RenewalPath:     s.Secrets.RenewalPath,
 		OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
 			return site + s.Secrets.OfferPath(event, offer)
 		},

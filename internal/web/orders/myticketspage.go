@@ -60,6 +60,11 @@ func (s *Service) myTicketsPage(p *server.PageRequest, c signin.Customer, scope 
 		v.AllDates = myTicketsPathIn(signin.Scope{Organization: organization})
 	}
 	dates = slices.DeleteFunc(dates, func(date myDate) bool { return date.Organization != organization })
+	if choice.event == 0 {
+		if v.Renewals, err = s.myRenewals(p, c.Email, dates); err != nil {
+			return err
+		}
+	}
 	if dates, err = s.openDates(p.Request, c.Email, dates, choice); err != nil {
 		return err
 	}

@@ -23,6 +23,7 @@ type MyTicketsView struct {
 	Email        string
 	IsRemembered bool
 	Preferences  *Preferences // may be nil
+	Renewals     []MyRenewal
 
 	Dates      []MyDate
 	Later      []Link // coming dates for which the page has no room

@@ -56,6 +56,8 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("GET /e/{event}/ballot", server.Visit, server.SeatMapPage(s.ballotPage))
 	routes.Add("POST /e/{event}/ballot", server.Visit, server.Form(s.ballotForm))
 	routes.Add("GET /e/{event}/ballot/receipt.json", server.Visit, s.ballotReceiptFile)
+	routes.Add("GET /e/{event}/renew", server.Visit, server.Page(s.withOwnRights(s.renewalPage)))
+	routes.Add("POST /e/{event}/renew", server.Visit, server.Form(s.withOwnRights(s.renewalForm)))
 	routes.Add("GET /e/{event}/offer", server.Visit, server.Page(s.offerPage))
 	routes.Add("POST /e/{event}/offer", server.Visit, server.Form(s.offerForm))
 	routes.Add("GET "+brand.LogosPath+"{organization}/{file}", server.Visit, s.logoFile)

@@ -208,6 +208,7 @@ func buying() []State {
 		state("expired-turn", (*page.Pages).Expired, page.ExpiredView{Frame: frame(), Event: Head(), MustQueue: true}),
 		state("payment-link-paid", (*page.Pages).PaymentLink, page.PaymentLinkView{Frame: frame(), Event: Head(), State: "paid"}),
 		state("payment-link-expired", (*page.Pages).PaymentLink, page.PaymentLinkView{Frame: frame(), Event: Head(), State: "expired"}),
+		renewal("open"), renewal("decline"), renewal("over"),
 		bankTransfer("emailed"), bankTransfer("confirm"), bankTransfer("open"), bankTransfer("paid"), bankTransfer("expired"),
 	}
 }
