@@ -119,6 +119,9 @@ func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
 	e.indexExternal()
 	m.state.touchRecord(e)
 	if e.season != nil {
+		for _, link := range e.season.links {
+			m.publishEventChange(m.state.events[link.game])
+		}
 		m.state.unlinkGames(e)
 		e.season = nil
 		e.sharesSeats = false
@@ -160,6 +163,9 @@ func (m *Machine) applyEnd(e *event) {
 		e.Life.Over = true
 		e.Life.SaleAtEnd = e.saleState
 		m.closeAndEndHolds(e, holdfast.HoldExpired)
+		if !e.spec.Details.Starts.IsSet() { // so its seasons have not seen it begin
+			m.noteSeasons(e)
+		}
 	case !over && e.Life.Over:
 		sale := e.Life.SaleAtEnd
 		e.Life.Over = false

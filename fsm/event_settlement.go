@@ -78,6 +78,11 @@ func (sv *StateView) statement(id holdfast.EventID, pause func()) view.Statement
 		givenBack[i] = max(int(e.peakOf(a.ID))-int(a.Size()), 0)
 	}
 	tally := view.NewStatementTally(e.spec, e.units.Layout(e.spec), e.units.State, givenBack, sv.state.wallMs)
+	for unit := range holdfast.SeatIndex(e.units.Len()) {
+		if e.units.IsMarked(unit) && e.units.State(unit) == holdfast.Sold {
+			tally.AddSeasonSeat(unit)
+		}
+	}
 	for o := range sv.Orders(id) {
 		pause()
 		tally.AddOrder(&o)

@@ -280,6 +280,9 @@ func (m *Machine) makeEmptyOrder(e *event, x *expectedPayment) orderSlot {
 		Tickets: tickets.first, Code: m.newOrderCode(e, x.Hold), Details: s.orderDetails.Add(orderDetails{}),
 		Purchase: m.beginPurchase(e, t.EmailHash, t.Traits)})
 	s.holds.Edit(slot).Order = order
+	if e.season != nil {
+		m.addSeasonTickets(e, order)
+	}
 	s.updateExpected(e, x.Hold, (*expectedPayment).forgetBuyer)
 
 	value := s.valueOf(s.orders.At(order))

@@ -58,7 +58,7 @@ func (s *state) obstacleToGame(e, game *event) *explanation {
 
 // checkNewStart refuses a later start for a game that has begun, if a season ticket has been reseated to a seat that is gone there.
 func (s *state) checkNewStart(game *event, next *eventspec.Spec) *explanation {
-	if len(game.seasons) == 0 || s.isYetToBegin(game) || isDue(next.Details.Starts.UnixMs, s.wallMs) {
+	if len(game.seasons) == 0 || s.isYetToBegin(game) || game.isCancelled() || isDue(next.Details.Starts.UnixMs, s.wallMs) {
 		return nil
 	}
 	if plan := s.planMarks(game, nil); plan.clash != "" {

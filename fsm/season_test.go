@@ -218,6 +218,9 @@ func TestASeasonSellsOnlyItsAllocation(t *testing.T) {
 	equal(t, "on sale", c.view(theEvent).AvailableByAllocation[holdfast.Public], 4+6)
 	c.buy(theEvent, wantFloor(4, 6))
 	equal(t, "on sale in a game", c.view(gameNo(1)).Sections[clubFloor].Available, 14)
+	sv := c.m.StateView()
+	defer sv.Release()
+	equal(t, "statement", sv.statement(gameNo(0), func() {}).Holds[1], view.HoldLine{Name: "abo", Held: 5, Issued: 6})
 }
 
 func TestALatecomerPaysForTheGamesThatHaveNotBegun(t *testing.T) {
@@ -425,9 +428,6 @@ func TestCheckFindsFaultsOfSeasons(t *testing.T) {
 }
 
 func TestALostSaleIsMadeAgainUnlessItsSeatsAreSoldForAGame(t *testing.T) {
-	withCheckout := func(show *eventspec.Show) {
-		show.Spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
-	}
 	for name, each := range map[string]struct {
 		lostIn, rivalIn holdfast.EventID
 		unit            holdfast.SeatIndex
@@ -441,13 +441,13 @@ func TestALostSaleIsMadeAgainUnlessItsSeatsAreSoldForAGame(t *testing.T) {
 		"single's place has a mark":  {gameNo(1), theEvent, 59, wantSeats(2, 40), false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			lost := newClub(t, withCheckout)
+			lost := newClub(t, withClubCheckout)
 			lost.wait(5_000) // so that the hold's id is none that the restored shard uses
 			r := lost.on(each.lostIn, wantSeats(1, 4, each.unit))
 			lost.on(each.lostIn, begin(r, 1))
 			lost.on(each.lostIn, paidBy(r, 1, "pi_lost"))
 
-			c := newClub(t, withCheckout)
+			c := newClub(t, withClubCheckout)
 			if rival := c.on(each.rivalIn, each.rival); each.isSold {
 				c.pay(each.rivalIn, rival.Hold)
 			}

@@ -28,7 +28,7 @@ type seasonUnit struct {
 // seasonTicket is what a ticket of a season has beside its ticketRecord. Its index in season.tickets is its number.
 type seasonTicket struct {
 	Order    uint32 // position in the season's orders, which is the same on every shard
-	Terms    uint32 // 0 for an add-on
+	Terms    uint32 // 0 for an add-on, and in an order that has never had its seats
 	Detached holdfast.GameSet
 }
 
@@ -131,11 +131,13 @@ func (m *Machine) repriceForGames(e *event) {
 // addSeasonTickets records the games of a season's newest order.
 func (m *Machine) addSeasonTickets(e *event, order orderSlot) {
 	r := e.season
-	for _, t := range m.state.ticketsOf(m.state.orders.At(order)) {
+	o := m.state.orders.At(order)
+	for _, t := range m.state.ticketsOf(o) {
 		number := uint32(r.tickets.Len())
 		r.tickets.Grow(r.tickets.Len() + 1)
-		*r.tickets.Edit(number) = seasonTicket{Order: uint32(len(e.orders) - 1), Terms: r.unit(t.Seat).Terms}
-		if !t.AddOn {
+		*r.tickets.Edit(number) = seasonTicket{Order: uint32(len(e.orders) - 1)}
+		if !t.AddOn && e.units.Owner(t.Seat) == o.Hold { // see makeEmptyOrder
+			r.tickets.Edit(number).Terms = r.unit(t.Seat).Terms
 			r.units.Edit(uint32(t.Seat)).Ticket = number + 1
 		}
 	}
@@ -195,8 +197,11 @@ func (r *season) admits(number uint32) holdfast.GameSet {
 // split divides an amount of a ticket that is no add-on over its games, by holdfast.GameIndex. tier is the ticket's. The parts
 // add up to the amount, and never change.
 func (r *season) split(number uint32, tier holdfast.TierIndex, amountMinor int64, currency holdfast.Currency) []int64 {
-	terms := &r.terms[r.tickets.At(number).Terms-1]
 	weights := make([]int64, len(r.Games))
+	if r.tickets.At(number).Terms == 0 {
+		return weights
+	}
+	terms := &r.terms[r.tickets.At(number).Terms-1]
 	even := make([]int64, len(r.Games))
 	for g, weight := range terms.weightsOf(tier) {
 		if terms.Games.Has(holdfast.GameIndex(g)) {

@@ -101,7 +101,7 @@ func (s *state) hasValidTickets(index eventIndex) bool {
 				return false
 			}
 			own := r.tickets.At(number)
-			if own.Order != position || int(own.Terms) > len(r.terms) || (own.Terms == 0) != t.AddOn {
+			if own.Order != position || int(own.Terms) > len(r.terms) || t.AddOn && own.Terms != 0 {
 				return false
 			}
 			number++

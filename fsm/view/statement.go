@@ -271,6 +271,13 @@ func NewStatementTally(spec *eventspec.Spec, layout *eventspec.Layout, stateOf f
 	return t
 }
 
+// AddSeasonSeat counts a seat that a season has sold as issued from its allocation, if it is in one.
+func (t *StatementTally) AddSeasonSeat(seat holdfast.SeatIndex) {
+	if a := t.allocationOf[seat]; a != holdfast.Public {
+		t.issueFrom(a)
+	}
+}
+
 // AddOrder adds one of the date's orders.
 func (t *StatementTally) AddOrder(o *holdfast.Order) {
 	hasTickets := slices.ContainsFunc(o.Tickets, func(ticket holdfast.Ticket) bool { return !ticket.AddOn })
@@ -308,9 +315,12 @@ func (t *StatementTally) countTicket(ticket holdfast.Ticket, soldAtMs int64) {
 		t.sum.Attended++
 	}
 	a := t.allocationOf[ticket.Seat]
-	if ticket.SeatReturned || !t.spec.IsOnHold(a, soldAtMs) {
-		return
+	if !ticket.SeatReturned && t.spec.IsOnHold(a, soldAtMs) {
+		t.issueFrom(a)
 	}
+}
+
+func (t *StatementTally) issueFrom(a holdfast.AllocationIndex) {
 	line := &t.holds[a]
 	line.Issued++
 	if line.Held > 0 {

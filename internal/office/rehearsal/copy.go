@@ -67,6 +67,7 @@ func copyOf(original *eventspec.Spec, name, show, account string, prequeue time.
 	s.Details.Show = show
 	s.Status = eventspec.StatusUnset
 	s.Phases = nil
+	s.Season = eventspec.Season{} // its games are not copied
 	s.Questions = nil
 	s.Embed = nil
 	s.Allocations = slices.Clone(s.Allocations)
