@@ -400,6 +400,8 @@ func (m *Machine) PublicPart() (part *Machine, sizeBytes int) {
 		date := *e
 		date.topicRecords = topicRecords{Life: e.Life, InShow: e.InShow}
 		date.scans = container.Slab[scanSlot, scanRecord]{}
+		date.scanDoors = nil
+		date.seasonScans = nil
 		date.scanByID = container.Index[scanSlot]{}
 		date.ballots = nil
 		if e.season != nil {

@@ -16,7 +16,7 @@ import (
 // To add an index, a timer or a counter, add a field to one of these structs, and fill it in addDerived.
 //
 // A few derived fields are inside records, so that a read finds them without an index: holdRecord.UsesCode, the Person
-// of an order and of a transfer, ticketRecord.LastScan, and Previous and OfTicket of a scan.
+// of an order and of a transfer, ticketRecord.LastScan, and Previous, OfTicket and OfSeasonTicket of a scan.
 
 // machineDerived has the indexes, timers and counters of the whole shard. A StateView has none of them.
 type machineDerived struct {
@@ -106,6 +106,7 @@ type eventDerived struct {
 	// The rest is changed in place. A StateView may read only waitlist, of which it has a copy.
 	waitlist          []waitlistSlot // in the order in which the entries get offers
 	waitlistByMailbox map[holdfast.Trait]waitlistSlot
+	seasonScans       []seasonScans // a StateView has a frozen copy
 	scanByID          container.Index[scanSlot]
 	purchasesByTrait  traitIndex
 	networks          networkCounts
@@ -403,11 +404,11 @@ func (m *Machine) rebuildPersons(added *recordSlots) {
 func (m *Machine) rebuildScans(events []*event) {
 	for _, e := range events {
 		for slot, x := range e.scans.All() {
-			var ticket ticketSlot
+			var g guest
 			if x.Known {
-				_, ticket = m.findScannedTicket(e, x.Ticket)
+				g = m.findGuest(e, x.Ticket)
 			}
-			m.linkScan(e, slot, ticket)
+			m.linkScan(e, slot, &g)
 		}
 	}
 }

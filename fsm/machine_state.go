@@ -145,6 +145,7 @@ func (s *eventRecords) freezeRecords(pin *container.Pin, events []*event) eventR
 		frozen.season = e.season.freeze(pin)
 		frozen.waitlist = slices.Clone(e.waitlist)
 		frozen.scans = container.FreezeSlab(&e.scans, pin)
+		frozen.seasonScans = freezeSeasonScans(e.seasonScans, pin)
 		frozen.ballots = freezeBallots(e.ballots, pin)
 		frozen.renewal = e.renewal.freeze(pin)
 		view.events[e.index] = &frozen
@@ -342,7 +343,8 @@ type event struct {
 
 	season *season // nil unless spec is that of a season
 
-	scans container.Slab[scanSlot, scanRecord] // in the order of arrival
+	scans     container.Slab[scanSlot, scanRecord] // in the order of arrival
+	scanDoors []string                             // the names of their doors. A StateView shares the slice, so only append to it
 
 	activity activity.Activity // abandoned holds and the queue's length over time, for the dashboard
 

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/state/container"
@@ -14,10 +15,23 @@ import (
 func (m *Machine) newOrderCode(e *event, id holdfast.HoldID) holdfast.OrderCode {
 	// There are several times as many codes as a shard can have orders, so this ends after a few tries.
 	for try := uint64(0); ; try++ {
-		if code := candidateCode(id, try); m.findOrderByCode(e.index, code) == 0 {
+		if code := candidateCode(id, try); !m.isOrderCodeTaken(e, code) {
 			return code
 		}
 	}
+}
+
+// isOrderCodeTaken reports whether an order of the event has a code. A door knows tickets by these codes, and also takes those
+// of seasons. So a season shares no code with any other event of its show.
+func (m *Machine) isOrderCodeTaken(e *event, code holdfast.OrderCode) bool {
+	return m.orderByCode.Find(m.hashOrderCode(code), func(slot orderSlot) bool {
+		o := m.state.orders.At(slot)
+		if o.Code != code {
+			return false
+		}
+		other := m.state.eventOf(o)
+		return other == e || (e.season != nil || other.season != nil) && slices.Contains(e.otherDates, other.index)
+	}) != 0
 }
 
 func candidateCode(id holdfast.HoldID, try uint64) holdfast.OrderCode {

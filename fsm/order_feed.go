@@ -80,7 +80,7 @@ func (m *Machine) editPayment(slot paymentSlot) *paymentRecord {
 // order, so that the caller can throttle the read.
 func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step func()) (page query.FeedPage) {
 	s := &sv.state
-	e := sv.event(id)
+	e, view := sv.ordersToRead(id, q.Season)
 	if e == nil {
 		return page
 	}
@@ -91,7 +91,7 @@ func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step fu
 		}
 		step()
 		o := s.orders.At(e.orders[position])
-		order := s.orderView(e.orders[position])
+		order := view(e.orders[position])
 		page.Orders = append(page.Orders, order)
 		page.Holders = append(page.Holders, s.holdersAmong(o, order.Tickets)...)
 		page.Changes = append(page.Changes, o.Change)

@@ -187,7 +187,7 @@ func (s *state) scanHistory(e *event, o *orderRecord) (all []holdfast.HistoryEnt
 		case x.Out:
 			kind = holdfast.HistoryScannedOut
 		}
-		all = append(all, holdfast.HistoryEntry{At: holdfast.WallTime(x.AtMs), Kind: kind, Door: x.door(),
+		all = append(all, holdfast.HistoryEntry{At: holdfast.WallTime(x.AtMs), Kind: kind, Door: e.doorOf(x),
 			Tickets: []holdfast.TicketNumber{x.Ticket.Number}, Author: e.cashier(x.Author)})
 	}
 	return all

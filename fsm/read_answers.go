@@ -420,9 +420,13 @@ func (sv *StateView) ordersOfAddress(id holdfast.EventID, q query.OrdersOfReques
 func (sv *StateView) sendOrders(id holdfast.EventID, q query.Range, withPersons bool, step func(),
 	send func(query.OrderPage) error) error {
 	s := &sv.state
-	slots := sv.event(id).orders
-	first, end := q.Within(len(slots))
 	var page query.OrderPage
+	e, view := sv.ordersToRead(id, q.Season)
+	if e == nil {
+		return send(page)
+	}
+	slots := e.orders
+	first, end := q.Within(len(slots))
 	size := 0
 	for slot, record := range container.Each(&s.orders, slots[first:end]) {
 		if len(page.Orders) == ordersPerPage || size >= personBytesPerPage {
@@ -433,7 +437,7 @@ func (sv *StateView) sendOrders(id holdfast.EventID, q query.Range, withPersons 
 			size = 0
 		}
 		step()
-		o := s.orderView(slot)
+		o := view(slot)
 		page.Orders = append(page.Orders, o)
 		if !withPersons {
 			continue

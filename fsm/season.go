@@ -48,6 +48,7 @@ type gameLink struct {
 	toGame, toSeason eventspec.SeatMatch
 	allocations      []holdfast.AllocationIndex // the game's for each of the season's, or noAllocation
 	pools            map[seating.Pool]seating.Places
+	firstUnits       map[holdfast.SectionIndex]holdfast.SeatIndex // of the game's sections
 }
 
 // noAllocation stands for an allocation that a game lacks.
@@ -55,6 +56,7 @@ const noAllocation holdfast.AllocationIndex = eventspec.AllocationsMax + 2
 
 func newGameLink(e, game *event, index holdfast.GameIndex) *gameLink {
 	link := &gameLink{season: e.index, game: game.index, index: index, pools: game.units.Pools()}
+	link.firstUnits = firstUnitsOfSections(game.units.Layout(game.spec))
 	link.toGame, link.toSeason = e.units.Layout(e.spec).Match(game.units.Layout(game.spec))
 	for a := range holdfast.AllocationIndex(1 + len(e.spec.Allocations)) {
 		match := noAllocation

@@ -225,7 +225,7 @@ func (m *Machine) canDetach(order orderSlot, index int, link *gameLink) bool {
 		return false
 	}
 	_, isMarked := s.findMark(link, seat, holdfast.Sold)
-	return isMarked
+	return isMarked && !s.hasEnteredGame(order, index, link)
 }
 
 // detachGame takes a game from a season ticket, which canDetach must allow. It returns the ticket's unit in that game, which

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -28,7 +29,9 @@ type scanRecord struct {
 	AtMs             int64
 	Ticket           holdfast.TicketRef
 	Previous         scanSlot   // the ticket's scan that arrived before this one; derived
-	OfTicket         ticketSlot // 0 unless Known; derived
+	OfTicket         ticketSlot // 0 unless Known, and for a season ticket; derived
+	OfSeasonTicket   uint32     // 1 + the ticket's number in the season Ticket.Event, or 0; derived
+	Door             uint32     // index in event.scanDoors
 	Author           uint16     // see state.cashierNumber
 	Verdict          holdfast.Verdict
 	Known            bool // the event had the ticket, so the scan is in that ticket's list
@@ -36,11 +39,20 @@ type scanRecord struct {
 	Offline          bool
 	Undone           bool
 	Earlier, GivenUp bool // see holdfast.Scan
-	DoorBytes        uint8
-	Door             [holdfast.DoorBytesMax]byte
 }
 
-func (x *scanRecord) door() string { return string(x.Door[:x.DoorBytes]) }
+func (e *event) doorOf(x *scanRecord) string { return e.scanDoors[x.Door] }
+
+// addDoor returns an index for a name in scanDoors. It looks only at the latest names, so that a scan stays cheap however
+// many there are.
+func (e *event) addDoor(name string) uint32 {
+	first := max(len(e.scanDoors)-holdfast.DoorsMax, 0)
+	if at := slices.Index(e.scanDoors[first:], name); at >= 0 {
+		return uint32(first + at)
+	}
+	e.scanDoors = append(e.scanDoors, strings.Clone(name))
+	return uint32(len(e.scanDoors) - 1)
+}
 
 // counts reports whether the scan takes its ticket in or out.
 func (x *scanRecord) counts() bool { return x.Verdict.Passes() && !x.Undone && !x.Earlier }
@@ -132,7 +144,7 @@ func (e *event) addScansToView(t *ticketRecord, v *holdfast.Ticket, nowMs int64)
 	v.Days = e.daysOf(t)
 	if last, _ := e.scansAround(t, 0); last != nil {
 		v.Inside = !last.Out && e.isSameVisit(t, last.AtMs, nowMs)
-		v.Door = last.door()
+		v.Door = e.doorOf(last)
 		v.ScannedAt = holdfast.WallTime(last.AtMs)
 	}
 	for _, x := range e.scansOf(t) {
@@ -142,24 +154,85 @@ func (e *event) addScansToView(t *ticketRecord, v *holdfast.Ticket, nowMs int64)
 	}
 }
 
-// doorTicket returns what a door knows about a ticket of an order.
-func (s *state) doorTicket(o *orderRecord, details *orderDetails, index int, t *ticketRecord) holdfast.DoorTicket {
-	h := s.holds.At(o.Hold)
-	v := s.ticketView(o, details, index, t)
-	e := s.events[h.Event]
-	ref := holdfast.TicketRef{Order: o.Code, Number: v.Number, Event: e.id, Check: h.ID.Order().Check(), Version: v.Version}
-	return v.AtDoor(ref, e.units.Tier(t.Seat), s.invoiceDue(o, details) > 0 || v.Import.State == holdfast.ImportDue)
+// A guest is a ticket at the door of an event: one of its own, or of one of its seasons. The zero value is no ticket.
+type guest struct {
+	order orderSlot
+	index int // in the order
+	slot  ticketSlot
+
+	link         *gameLink // nil for a ticket of the event itself
+	seasonNumber uint32    // see seasonTicketNumber
 }
 
-// findScannedTicket returns the slots of the order and of the ticket with this order code and number, or zeros.
-func (m *Machine) findScannedTicket(e *event, ref holdfast.TicketRef) (order orderSlot, ticket ticketSlot) {
-	if order = m.findOrderByCode(e.index, ref.Order); order == 0 || ref.Number == 0 {
-		return 0, 0
+// recordAtDoor returns the guest's ticket with the seat and the scans that it has at the event.
+func (s *state) recordAtDoor(e *event, g *guest) *ticketRecord {
+	if g.link == nil {
+		return s.tickets.At(g.slot)
 	}
-	if ticket = m.state.ticketSlot(m.state.orders.At(order), int(ref.Number)-1); ticket == 0 {
-		return 0, 0
+	return s.recordAtGame(e, g)
+}
+
+// doorTicket returns what a door of an event knows about a guest. details are those of its order.
+func (s *state) doorTicket(e *event, g *guest, details *orderDetails) holdfast.DoorTicket {
+	o := s.orders.At(g.order)
+	v := s.ticketView(o, details, g.index, s.tickets.At(g.slot))
+	if g.link != nil {
+		s.showAtGame(e, g, &v)
 	}
-	return order, ticket
+	ref := holdfast.TicketRef{Order: o.Code, Number: v.Number, Event: s.eventOf(o).id, Check: s.idOf(o).Check(), Version: v.Version}
+	return v.AtDoor(ref, e.units.Tier(v.Seat), s.invoiceDue(o, details) > 0 || v.Import.State == holdfast.ImportDue)
+}
+
+// findGuest returns the ticket that a code or a name stands for at an event's door.
+func (m *Machine) findGuest(e *event, ref holdfast.TicketRef) (g guest) {
+	if ref.Event == 0 || ref.Event == e.id {
+		g.order = m.findOrderByCode(e.index, ref.Order)
+	}
+	for _, link := range e.seasonsAtDoor() {
+		if g.order == 0 && (ref.Event == 0 || ref.Event == m.state.events[link.season].id) {
+			g.order = m.findOrderByCode(link.season, ref.Order)
+			g.link = link
+		}
+	}
+	if g.order == 0 || ref.Number == 0 {
+		return guest{}
+	}
+	g.index = int(ref.Number) - 1
+	if g.slot = m.state.ticketSlot(m.state.orders.At(g.order), g.index); g.slot == 0 {
+		return guest{}
+	}
+	if g.link != nil {
+		g.seasonNumber = m.state.seasonTicketNumber(g.order, g.index)
+	}
+	return g
+}
+
+// guestsOf yields the tickets of an event and then those of its seasons, in the order of sale, with their orders' details.
+func (s *state) guestsOf(e *event) iter.Seq2[*guest, *orderDetails] {
+	return func(yield func(*guest, *orderDetails) bool) {
+		var g guest
+		var details orderDetails
+		for _, g.link = range slices.Concat([]*gameLink{nil}, e.seasonsAtDoor()) {
+			seller := e
+			if g.link != nil {
+				seller = s.events[g.link.season]
+			}
+			for _, g.order = range seller.orders {
+				o := s.orders.At(g.order)
+				details = s.detailsOf(o)
+				g.index = 0
+				for g.slot = o.Tickets; g.slot != 0; g.slot = s.tickets.At(g.slot).Next {
+					if g.link != nil {
+						g.seasonNumber = s.seasonTicketNumber(g.order, g.index)
+					}
+					if !yield(&g, &details) {
+						return
+					}
+					g.index++
+				}
+			}
+		}
+	}
 }
 
 func (m *Machine) findScan(e *event, id holdfast.ScanID) scanSlot {
@@ -174,31 +247,33 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
-	if e.spec.Vouchers.Enabled {
+	if e.spec.Vouchers.Enabled || e.season != nil { // a season ticket is scanned at its games
 		return holdfast.TicketNotValid
 	}
 	if slot := m.findScan(e, c.Scan); slot != 0 {
-		return e.repeatScan(slot, c)
+		return m.repeatScan(e, slot, c)
 	}
 	x := scanRecord{ID: c.Scan, AtMs: m.state.wallMs, Ticket: c.Ticket, Out: c.Out}
-	x.DoorBytes = uint8(copy(x.Door[:], c.Door))
 	if c.OfflineMs != 0 {
 		x.AtMs = min(c.OfflineMs, x.AtMs)
 	}
-	var ticket ticketSlot
-	x.Verdict, ticket = m.verdictOf(e, c, x.AtMs)
+	var g guest
+	x.Verdict, g = m.verdictOf(e, c, x.AtMs)
+	x.Known = g.slot != 0
+	if g.link != nil {
+		x.Ticket.Event = m.state.events[g.link.season].id
+	}
 	x.Earlier = x.AtMs < e.Life.EmptiedMs
-	late := c.OfflineMs != 0 && ticket != 0 && m.judgeAtItsTime(e, &x)
+	late := c.OfflineMs != 0 && x.Known && m.judgeAtItsTime(e, &g, &x)
 	if c.OfflineMs != 0 {
 		x.markOffline()
 	}
 	ofTicket := 0
-	x.Known = ticket != 0
 	if !x.Known && e.unknownScans >= m.state.limits.UnknownScansMax {
 		return holdfast.OK
 	}
 	if x.Known {
-		for range e.scansOf(m.state.tickets.At(ticket)) {
+		for range e.scansOf(m.state.recordAtDoor(e, &g)) {
 			ofTicket++
 		}
 	}
@@ -212,36 +287,44 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 	}
 
 	x.Author = m.state.cashierNumber(e, m.author)
+	x.Door = e.addDoor(c.Door)
 	slot := e.scans.Add(x)
-	m.linkScan(e, slot, ticket)
+	m.linkScan(e, slot, &g)
 	if late && !x.Out && !x.Earlier {
-		e.scans.Edit(slot).GivenUp = m.settleLateEntry(e, x.Ticket)
+		e.scans.Edit(slot).GivenUp = m.settleLateEntry(e, &g, x.Ticket)
 	}
 	return holdfast.OK
 }
 
-// verdictOf returns the verdict for a scan at a time, and the slot of its ticket or 0.
-func (m *Machine) verdictOf(e *event, c *command.Scan, atMs int64) (holdfast.Verdict, ticketSlot) {
-	if c.Ticket.Event != 0 && c.Ticket.Event != e.id {
-		return holdfast.ScanWrongEvent, 0
+// verdictOf returns the verdict for a scan at a time, and its ticket if the event has that.
+func (m *Machine) verdictOf(e *event, c *command.Scan, atMs int64) (holdfast.Verdict, guest) {
+	g := m.findGuest(e, c.Ticket)
+	if g.slot == 0 {
+		return m.verdictWithoutTicket(e, c.Ticket.Event), g
 	}
-	order, slot := m.findScannedTicket(e, c.Ticket)
-	if slot == 0 {
-		return holdfast.ScanUnknown, 0
-	}
-	o := m.state.orders.At(order)
-	details := m.state.detailsOf(o)
+	details := m.state.detailsOf(m.state.orders.At(g.order))
 	at := holdfast.ScanSetting{Out: c.Out, AddOns: c.AddOns, Admits: e.spec.Admitted(c.Door), Day: e.dayEnds.DayAt(atMs)}
 	at.UnknownDoor = c.OfflineMs == 0 && e.spec.IsUnknownDoor(c.Door) // offline, the guest has entered by the name of that time
-	t := m.state.doorTicket(o, &details, int(c.Ticket.Number)-1, m.state.tickets.At(slot))
+	t := m.state.doorTicket(e, &g, &details)
 	switch v := t.Verdict(c.Ticket, at); {
 	case v == holdfast.ScanUnknown:
-		return v, 0
+		return v, guest{}
 	case (v == holdfast.ScanWelcome || v == holdfast.ScanAlreadyIn || v == holdfast.ScanWrongDay) && e.spec.IsOver(atMs):
-		return holdfast.ScanEventOver, slot
+		return holdfast.ScanEventOver, g
 	default:
-		return v, slot
+		return v, g
 	}
+}
+
+// verdictWithoutTicket returns the verdict for a code that names this event, if the door of e does not know its ticket.
+func (m *Machine) verdictWithoutTicket(e *event, named holdfast.EventID) holdfast.Verdict {
+	switch seller := m.event(named); {
+	case named == 0 || named == e.id || m.state.linkAtDoor(e, named) != nil:
+		return holdfast.ScanUnknown
+	case seller != nil && seller.season != nil && seller.spec.ShowKey() == e.spec.ShowKey():
+		return holdfast.ScanNotCovered
+	}
+	return holdfast.ScanWrongEvent
 }
 
 // markOffline records that the door has let the guest pass. If the ticket is valid, the scan then counts.
@@ -257,9 +340,9 @@ func (x *scanRecord) markOffline() {
 
 // repeatScan handles a scan whose id is known. If the shard had refused it, but the answer was lost and the door has
 // let the guest pass, it becomes an offline scan.
-func (e *event) repeatScan(slot scanSlot, c *command.Scan) holdfast.Outcome {
+func (m *Machine) repeatScan(e *event, slot scanSlot, c *command.Scan) holdfast.Outcome {
 	switch x := e.scans.At(slot); {
-	case x.Ticket != c.Ticket || x.Out != c.Out:
+	case x.Ticket != c.Ticket && !m.isRecordedAs(e, c.Ticket, x) || x.Out != c.Out:
 		return holdfast.ScanIDReused
 	case c.OfflineMs != 0 && !x.Verdict.Passes():
 		e.scans.Edit(slot).markOffline()
@@ -267,17 +350,25 @@ func (e *event) repeatScan(slot scanSlot, c *command.Scan) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// linkScan adds a scan to the index and, unless ticket is 0, to the list of its ticket.
-func (m *Machine) linkScan(e *event, slot scanSlot, ticket ticketSlot) {
-	e.scanByID.Add(container.HashID(m.hashSeed, e.scans.At(slot).ID), slot)
-	e.scans.Edit(slot).OfTicket = ticket
-	if ticket != 0 {
-		t := m.state.tickets.Edit(ticket)
-		e.scans.Edit(slot).Previous = t.LastScan
-		t.LastScan = slot
-	} else {
+// linkScan adds a scan to the index and, if it has a guest, to the list of that ticket.
+func (m *Machine) linkScan(e *event, slot scanSlot, g *guest) {
+	x := e.scans.Edit(slot)
+	e.scanByID.Add(container.HashID(m.hashSeed, x.ID), slot)
+	x.OfTicket = 0
+	var last *scanSlot
+	switch {
+	case g.slot == 0:
 		e.unknownScans++
+		return
+	case g.link == nil:
+		x.OfTicket = g.slot
+		last = &m.state.tickets.Edit(g.slot).LastScan
+	default:
+		x.OfSeasonTicket = g.seasonNumber + 1
+		last = e.editLastSeasonScan(x.Ticket.Event, g.seasonNumber)
 	}
+	x.Previous = *last
+	*last = slot
 }
 
 // undoScan makes a scan count no longer. Repeating it changes nothing.
@@ -326,8 +417,7 @@ func (m *Machine) addScanToResult(event holdfast.EventID, id holdfast.ScanID, ou
 	if slot := m.findScan(e, id); slot != 0 {
 		v, _ := m.state.scanView(e, slot)
 		if v.Known {
-			order, _ := m.findScannedTicket(e, v.Ticket)
-			o := m.state.orders.At(order)
+			o := m.state.orders.At(m.findGuest(e, v.Ticket).order)
 			v.InvoiceOpen = m.state.invoiceDue(o, new(m.state.detailsOf(o))) > 0 ||
 				o.Kind == holdfast.SoldElsewhere && m.state.externalOf(o, int(v.Ticket.Number)-1).Import.State == holdfast.ImportDue
 		}
@@ -338,15 +428,15 @@ func (m *Machine) addScanToResult(event holdfast.EventID, id holdfast.ScanID, ou
 // scanView describes a scan. surplus is true for a check-in too many: of two check-ins that conflict, that is the later one.
 func (s *state) scanView(e *event, slot scanSlot) (v holdfast.Scan, surplus bool) {
 	x := e.scans.At(slot)
-	v = holdfast.Scan{ID: x.ID, Ticket: x.Ticket, Door: x.door(), Out: x.Out, At: holdfast.WallTime(x.AtMs),
+	v = holdfast.Scan{ID: x.ID, Ticket: x.Ticket, Door: e.doorOf(x), Out: x.Out, At: holdfast.WallTime(x.AtMs),
 		Author: e.cashier(x.Author), Verdict: x.Verdict, Offline: x.Offline, Undone: x.Undone, Earlier: x.Earlier,
 		GivenUp: x.GivenUp}
 	surplus = x.Offline && !x.Out && !x.Undone && !x.Earlier && (!x.Verdict.Passes() || x.GivenUp)
 	v.Conflict = surplus
-	if x.OfTicket == 0 {
+	t := s.scannedRecord(e, x)
+	if t == nil {
 		return v, surplus
 	}
-	t := s.tickets.At(x.OfTicket)
 	v.Known = true
 	v.Seat = t.Seat
 	v.Tier = t.Tier
@@ -362,25 +452,35 @@ func (s *state) scanView(e *event, slot scanSlot) (v holdfast.Scan, surplus bool
 	}
 	if isEntryOfThisVisit(other) {
 		v.Conflict = v.Admitted()
-		v.OtherDoor = other.door()
+		v.OtherDoor = e.doorOf(other)
 		v.OtherAt = holdfast.WallTime(other.AtMs)
 	}
 	return v, surplus
 }
 
-// DoorList returns all tickets of an event, which must exist, in the order of sale.
+// scannedRecord is recordAtDoor for the ticket of a scan. It returns nil unless the scan is Known.
+func (s *state) scannedRecord(e *event, x *scanRecord) *ticketRecord {
+	switch {
+	case x.OfTicket != 0:
+		return s.tickets.At(x.OfTicket)
+	case x.OfSeasonTicket == 0:
+		return nil
+	}
+	link := s.linkAtDoor(e, x.Ticket.Event)
+	order, index := s.seasonTicketAt(s.events[link.season], x.OfSeasonTicket-1)
+	return s.recordAtGame(e, new(s.seasonGuest(link, order, index)))
+}
+
+// DoorList returns all tickets of an event, which must exist, and then those of its seasons, in the order of sale.
 func (sv *StateView) DoorList(id holdfast.EventID) iter.Seq[holdfast.DoorTicket] {
 	return func(yield func(holdfast.DoorTicket) bool) {
 		s := &sv.state
 		if sv.event(id).spec.Vouchers.Enabled {
 			return
 		}
-		for _, o := range s.ordersOf(sv.event(id)) {
-			details := s.detailsOf(o)
-			for index, t := range s.ticketsOf(o) {
-				if !yield(s.doorTicket(o, &details, index, t)) {
-					return
-				}
+		for g, details := range s.guestsOf(sv.event(id)) {
+			if !yield(s.doorTicket(sv.event(id), g, details)) {
+				return
 			}
 		}
 	}
@@ -412,17 +512,18 @@ func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
 	e := sv.event(id)
 	a.Days = slices.Grow(a.Days, len(e.dayEnds))[:len(e.dayEnds)]
 	a.Today = e.dayEnds.DayAt(s.wallMs)
-	for _, o := range s.ordersOf(e) {
-		details := s.detailsOf(o)
-		for index, t := range s.ticketsOf(o) {
-			if t.AddOn {
-				continue
-			}
-			var v holdfast.Ticket
-			e.addScansToView(t, &v, s.wallMs)
-			v.Status = s.ticketStatus(o, &details, index)
-			countGuest(&a, &v)
+	for g, details := range s.guestsOf(e) {
+		t := s.recordAtDoor(e, g)
+		if t.AddOn {
+			continue
 		}
+		var v holdfast.Ticket
+		e.addScansToView(t, &v, s.wallMs)
+		v.Status = s.ticketStatus(s.orders.At(g.order), details, g.index)
+		if g.link != nil {
+			v.Status = s.statusForAttendance(e, g, v.Status)
+		}
+		countGuest(&a, &v, g.link != nil)
 	}
 	doors := map[string]holdfast.DoorCount{}
 	for slot, x := range e.scans.All() {
@@ -457,7 +558,7 @@ func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
 	return a
 }
 
-func countGuest(a *holdfast.Attendance, t *holdfast.Ticket) {
+func countGuest(a *holdfast.Attendance, t *holdfast.Ticket, isOfSeason bool) {
 	expected := t.DaysEntered
 	if t.Status == holdfast.TicketValid {
 		expected |= t.Days
@@ -471,9 +572,15 @@ func countGuest(a *holdfast.Attendance, t *holdfast.Ticket) {
 	arrived := t.Door != ""
 	if arrived || t.Status == holdfast.TicketValid {
 		a.Tickets++
+		if isOfSeason {
+			a.SeasonTickets++
+		}
 	}
 	if arrived {
 		a.Arrived++
+		if isOfSeason {
+			a.SeasonArrived++
+		}
 	}
 	if t.Inside {
 		a.Inside++
@@ -487,9 +594,12 @@ func (c *checker) checkScans() {
 	for _, e := range s.events {
 		for slot, x := range e.scans.All() {
 			var want *ticketRecord
-			_, ticket := c.findScannedTicket(e, x.Ticket)
-			if ticket != 0 && x.Known {
-				want = s.tickets.At(ticket)
+			g := c.findGuest(e, x.Ticket)
+			if g.slot != 0 && x.Known {
+				want = s.recordAtDoor(e, &g)
+			}
+			if want != nil && g.link != nil && x.Verdict == holdfast.ScanWelcome && !s.covers(&g) {
+				c.require(false, RuleEntersOnce, "%s admitted %s to a game that it does not cover", x.ID, x.Ticket)
 			}
 			if c.findScan(e, x.ID) != slot || x.Known != (want != nil) {
 				c.require(false, RuleIndex, "%s is not found by its id, or by its ticket %s", x.ID, x.Ticket)
@@ -531,12 +641,12 @@ func (s *state) scansField(c *wire.Codec, n wire.Number) {
 			if !c.Writing() {
 				e.scans.Add(scanRecord{})
 			}
-			e.scans.At(scanSlot(i + 1)).fields(c)
+			e.scans.At(scanSlot(i+1)).fields(c, e)
 		})
 	})
 }
 
-func (x *scanRecord) fields(c *wire.Codec) {
+func (x *scanRecord) fields(c *wire.Codec, e *event) {
 	c.Fixed(1, x.ID[:])
 	wire.Int(c, 2, &x.AtMs)
 	wire.Uint(c, 3, &x.Ticket.Order)
@@ -552,8 +662,16 @@ func (x *scanRecord) fields(c *wire.Codec) {
 	c.Bool(13, &x.Undone)
 	c.Bool(14, &x.Earlier)
 	c.Bool(15, &x.GivenUp)
-	c.Short(16, x.Door[:], &x.DoorBytes)
-	if x.Verdict == 0 || x.Verdict == holdfast.ScanInvalid || x.Verdict > holdfast.ScanExchanged {
+	var door [holdfast.DoorBytesMax]byte
+	var doorBytes uint8
+	if c.Writing() {
+		doorBytes = uint8(copy(door[:], e.doorOf(x)))
+	}
+	c.Short(16, door[:], &doorBytes)
+	if c.Reading() {
+		x.Door = e.addDoor(string(door[:doorBytes]))
+	}
+	if x.Verdict == 0 || x.Verdict == holdfast.ScanInvalid || x.Verdict > holdfast.ScanDetached {
 		c.Fail("a scan with the verdict %d", x.Verdict)
 	}
 }

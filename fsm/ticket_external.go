@@ -329,13 +329,17 @@ func (s *state) ticketRef(e *event, key ticketKey, version uint32) holdfast.Tick
 func answerExternalCode(m *Machine, c *query.Call, q query.ExternalCodeRequest) (ref holdfast.TicketRef, _ error) {
 	for _, code := range q.Readings {
 		date, key := m.state.findExternalCode(m.event(c.Event), code)
-		if key.Number == 0 || ref.Event != 0 && date.id != c.Event {
+		if key.Number == 0 {
+			continue
+		}
+		entersHere := date.id == c.Event || m.state.linkAtDoor(m.event(c.Event), date.id) != nil
+		if ref.Event != 0 && !entersHere {
 			continue
 		}
 		codes := date.External.get(key).Codes
 		at := slices.IndexFunc(codes, func(c holdfast.ExternalCode) bool { return c.Code == code })
 		ref = m.state.ticketRef(date, key, codes[at].Version)
-		if date.id == c.Event {
+		if entersHere {
 			break
 		}
 	}
@@ -352,7 +356,8 @@ func (sv *StateView) ExternalTickets(id holdfast.EventID) iter.Seq[holdfast.Exte
 			order, slot := s.ticketWithKey(e, r.Key)
 			t := s.tickets.At(slot)
 			if !yield(holdfast.ExternalTicket{Ref: s.ticketRef(e, r.Key, t.Version), Import: r.Import, Seat: t.Seat, ImportedSeat: r.Seat,
-				Codes: r.Codes, Ended: !s.openTickets(s.orders.At(order)).has(int(r.Key.Number) - 1), Used: e.wasUsed(t)}) {
+				Codes: r.Codes, Ended: !s.openTickets(s.orders.At(order)).has(int(r.Key.Number) - 1), Used: e.wasUsed(t),
+				AddOn: t.AddOn}) {
 				return
 			}
 		}

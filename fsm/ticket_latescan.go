@@ -10,7 +10,7 @@ import (
 
 // judgeAtItsTime lets an offline scan of a known ticket pass if its code was valid when it was made, although it is not
 // now. It reports whether it has done so.
-func (m *Machine) judgeAtItsTime(e *event, x *scanRecord) bool {
+func (m *Machine) judgeAtItsTime(e *event, g *guest, x *scanRecord) bool {
 	switch x.Verdict {
 	case holdfast.ScanTransferred, holdfast.ScanReplaced, holdfast.ScanRefunded, holdfast.ScanUnpaid, holdfast.ScanDisputed,
 		holdfast.ScanCancelled, holdfast.ScanOnResale, holdfast.ScanExchanged:
@@ -20,8 +20,10 @@ func (m *Machine) judgeAtItsTime(e *event, x *scanRecord) bool {
 	if e.spec.IsOver(x.AtMs) || e.spec.Status == eventspec.StatusCancelled && x.AtMs >= e.Life.CancelledMs {
 		return false
 	}
-	order, _ := m.findScannedTicket(e, x.Ticket)
-	version, valid := m.state.ticketAsOf(m.state.orders.At(order), int(x.Ticket.Number)-1, x.AtMs)
+	if g.link != nil && !m.state.admits(g) {
+		return false
+	}
+	version, valid := m.state.ticketAsOf(m.state.orders.At(g.order), g.index, x.AtMs)
 	if !valid || !x.Ticket.IsManual() && x.Ticket.Version != version {
 		return false
 	}
@@ -106,12 +108,16 @@ func (s *state) wasPaidByTransfer(o *orderRecord, details *orderDetails, atMs in
 
 // settleLateEntry keeps the seat of a ticket that has entered from being sold, if that is still possible. It reports
 // whether staff must look at the ticket, because it was given up after it had entered.
-func (m *Machine) settleLateEntry(e *event, code holdfast.TicketRef) (givenUp bool) {
-	order, slot := m.findScannedTicket(e, code)
-	o := m.state.orders.At(order)
-	t, _ := m.findNamedTicket(e.id, m.state.holds.At(o.Hold).ID.Order(), code.Number)
-	ticket := m.state.ticketView(o, &t.details, t.index, m.state.tickets.At(slot))
+func (m *Machine) settleLateEntry(e *event, g *guest, code holdfast.TicketRef) (givenUp bool) {
+	o := m.state.orders.At(g.order)
+	t, _ := m.findNamedTicket(m.state.eventOf(o).id, m.state.holds.At(o.Hold).ID.Order(), code.Number)
+	ticket := m.state.ticketView(o, &t.details, t.index, m.state.tickets.At(g.slot))
 	switch {
+	case g.link != nil && ticket.SeatReturned:
+		if seat, ok := g.link.inGame(ticket.Seat); ok {
+			m.keepSeatOfGuest(e, seat)
+		}
+		return true
 	case t.status == holdfast.TicketReturned && e.units.State(ticket.Seat) == holdfast.Available && !m.state.pausedAfterRestore:
 		m.takeBackReturn(&t)
 		m.changeTerms(e) // the buyer may be over the limit now

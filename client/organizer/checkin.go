@@ -75,7 +75,8 @@ type ScanRef struct {
 type Scan struct {
 	ID string `json:"id,omitempty"`
 	// Verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, add_on, not_add_on, transferred,
-	// replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door, unknown_door, moved or invalid.
+	// replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door, unknown_door, exchanged or invalid;
+	// for a season ticket also not_covered or detached.
 	Verdict   string    `json:"verdict"`
 	Passes    bool      `json:"passes"`  // the guest may go through the door
 	Message   string    `json:"message"` // the verdict in a few words of English
@@ -89,6 +90,7 @@ type Scan struct {
 	At        time.Time `json:"at,omitzero"`
 	Offline   bool      `json:"offline,omitempty"`
 	Undone    bool      `json:"undone,omitempty"`
+	Season    bool      `json:"season,omitempty"` // it is a season ticket
 	// InvoiceOpen: the guest may pass, but the order's invoice is not paid. Lists of scans lack it.
 	InvoiceOpen bool `json:"invoice_open,omitempty"`
 	// CheckID: the ticket is personalized, and the guest must show an ID with the name Holder. If that cannot be read, Holder
@@ -127,6 +129,9 @@ type Attendance struct {
 	Conflicts int         `json:"conflicts"` // entries too many
 	Doors     []DoorCount `json:"doors"`
 	Days      []DayCount  `json:"days,omitempty"` // absent for an event of one day
+
+	SeasonTickets int `json:"season_tickets,omitempty"` // the season tickets among Tickets
+	SeasonArrived int `json:"season_arrived,omitempty"` // and among Arrived
 }
 
 // DayCount counts the guests of one day of an event.
@@ -169,6 +174,10 @@ type DoorList struct {
 	Event uint32    `json:"event"` // the number in the event's codes
 	At    time.Time `json:"at"`    // it knows all scans and changes before this time
 	Ends  time.Time `json:"ends,omitzero"`
+	// Seasons has the numbers in the codes of the season tickets that enter too. Tickets lists those as well.
+	Seasons []uint32 `json:"seasons,omitempty"`
+	// OtherSeasons has those of the show's seasons that do not include this game.
+	OtherSeasons []uint32 `json:"other_seasons,omitempty"`
 	// Personalized says that guests must show an ID. The list has no names, so an offline door compares the printed one.
 	Personalized bool `json:"personalized,omitempty"`
 	// DayEnds says when each day of the event ends. A scan counts for the first day that has not ended.
@@ -212,8 +221,9 @@ type DoorTicket struct {
 	Refusal            string `json:"refusal,omitempty"`             // the verdict, if the ticket is not valid
 	InvoiceOpen        bool   `json:"invoice_open,omitempty"`        // it enters, but is not paid for yet
 	AddOn              bool   `json:"add_on,omitempty"`
-	Tier               int    `json:"tier,omitempty"` // see Entrance
-	Days               []int  `json:"days,omitempty"` // it enters once on each of these days, from 0; absent: once in all
+	Season             bool   `json:"season,omitempty"` // it is a season ticket
+	Tier               int    `json:"tier,omitempty"`   // see Entrance
+	Days               []int  `json:"days,omitempty"`   // it enters once on each of these days, from 0; absent: once in all
 	Seat               string `json:"seat"`
 	Category           string `json:"category,omitempty"` // the price category, unless the seat's section has its name
 	PriceType          string `json:"price_type,omitempty"`

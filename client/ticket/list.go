@@ -17,7 +17,9 @@ type List struct {
 	dayEnds   holdfast.DayEnds
 	entrances []organizer.Entrance
 
-	restrictedDays, restrictedAddOnDays []int // see organizer.DoorList
+	// See organizer.DoorList.
+	seasons, otherSeasons               []uint32
+	restrictedDays, restrictedAddOnDays []int
 
 	mu      sync.Mutex
 	tickets map[holdfast.TicketRef]*holdfast.DoorTicket // by Order and Number
@@ -28,6 +30,8 @@ type List struct {
 func NewList(from organizer.DoorList) (*List, error) {
 	l := &List{event: holdfast.EventID(from.Event), tickets: map[holdfast.TicketRef]*holdfast.DoorTicket{}}
 	l.entrances = from.Entrances
+	l.seasons = from.Seasons
+	l.otherSeasons = from.OtherSeasons
 	l.restrictedDays = from.RestrictedDays
 	l.restrictedAddOnDays = from.RestrictedAddOnDays
 	for _, end := range from.DayEnds {
@@ -56,7 +60,7 @@ func statusOf(refusal string) holdfast.TicketStatus {
 	if refusal == "" {
 		return holdfast.TicketValid
 	}
-	for status := holdfast.TicketUnpaid; status <= holdfast.TicketExchanged; status++ {
+	for status := holdfast.TicketUnpaid; status <= holdfast.TicketDetached; status++ {
 		t := holdfast.DoorTicket{Status: status}
 		if t.Verdict(t.Ref, holdfast.ScanSetting{}).String() == refusal {
 			return status
@@ -126,7 +130,10 @@ func (l *List) Scan(code Ticket, door Door) holdfast.Verdict {
 		door.At = time.Now()
 	}
 	at := l.settingOf(door)
-	if code.Event != 0 && code.Event != l.event {
+	switch {
+	case slices.Contains(l.otherSeasons, uint32(code.Event)):
+		return holdfast.ScanNotCovered
+	case code.Event != 0 && code.Event != l.event && !slices.Contains(l.seasons, uint32(code.Event)):
 		return holdfast.ScanWrongEvent
 	}
 	l.mu.Lock()

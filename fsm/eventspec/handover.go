@@ -12,7 +12,11 @@ type Handover struct {
 const HoursBeforeMax = 8760
 
 // DeadlineMs returns the deadline in Unix milliseconds. ok is false if there is none, because the event has no date.
+// A season ticket can change hands between its games, so a season's deadline is counted from its end.
 func (h Handover) DeadlineMs(s *Spec) (_ int64, ok bool) {
+	if s.IsSeason() {
+		return s.EndMs() - int64(h.HoursBefore)*hourMs, s.EndMs() != 0
+	}
 	return s.Details.Starts.UnixMs - int64(h.HoursBefore)*3_600_000, s.Details.Starts.IsSet()
 }
 

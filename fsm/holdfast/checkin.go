@@ -86,7 +86,7 @@ func (o *Order) TicketRef(t Ticket) TicketRef {
 // Scan is the record of one scan.
 type Scan struct {
 	ID      ScanID
-	Ticket  TicketRef // as it was scanned
+	Ticket  TicketRef // as it was scanned; for a season ticket, Event is the season even if staff have chosen it manually
 	Door    string
 	Author  string    `cbor:",omitzero"` // who has scanned, as in the audit log
 	Out     bool      `cbor:",omitzero"`
@@ -128,6 +128,9 @@ type Attendance struct {
 	Conflicts int         // entries too many
 	Days      []DayCount  `cbor:",omitempty"` // empty for an event of one day
 	Doors     []DoorCount // by name; doors beyond DoorsMax are counted together under the name ""
+
+	// The season tickets among Tickets and Arrived.
+	SeasonTickets, SeasonArrived int `cbor:",omitzero"`
 
 	LogPosition LogPosition `cbor:"-"`
 }

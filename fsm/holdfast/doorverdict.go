@@ -35,11 +35,13 @@ const (
 	// ScanUnknownDoor: the event has entrances for certain tickets, and the door is none of its entrances, as after a renaming.
 	ScanUnknownDoor Verdict = 20
 	ScanExchanged   Verdict = 21 // the ticket was exchanged for another
+	ScanNotCovered  Verdict = 22 // the season ticket does not include this game
+	ScanDetached    Verdict = 23 // this game of the season ticket was transferred or returned
 )
 
 var verdictNames = []string{"", "welcome", "goodbye", "already_in", "not_in", "unknown", "wrong_event", "event_over",
 	"add_on", "not_add_on", "transferred", "replaced", "refunded", "unpaid", "disputed", "cancelled", "on_resale",
-	"invalid", "wrong_day", "wrong_door", "unknown_door", "exchanged"}
+	"invalid", "wrong_day", "wrong_door", "unknown_door", "exchanged", "not_covered", "detached"}
 
 func (v Verdict) String() string { return enumName(verdictNames, "verdict_", uint8(v)) }
 
@@ -57,9 +59,12 @@ var statusVerdicts = map[TicketStatus]Verdict{
 	TicketEventCancelled: ScanCancelled,
 	TicketReturned:       ScanOnResale,
 	TicketExchanged:      ScanExchanged,
+	TicketNotCovered:     ScanNotCovered,
+	TicketDetached:       ScanDetached,
 }
 
-// DoorTicket is what a door needs to know about a ticket. It has no personal data.
+// DoorTicket is what a door needs to know about a ticket. It has no personal data. For a season ticket, Ref names the season,
+// and all else is as the game sees it.
 type DoorTicket struct {
 	Ref      TicketRef // what its current code says
 	Seat     SeatIndex

@@ -58,6 +58,7 @@ type ExternalCode struct {
 
 // ExternalTicket is a ticket that was imported, or has had an external code.
 type ExternalTicket struct {
+	AddOn  bool `cbor:",omitzero"`
 	Ref    TicketRef
 	Import Import    `cbor:",omitzero"`
 	Seat   SeatIndex `cbor:",omitzero"` // as in Ticket

@@ -100,9 +100,15 @@ const (
 	TicketEventCancelled TicketStatus = 5
 	TicketReturned       TicketStatus = 6 // its seat is on sale again, and the refund follows when that is sold
 	TicketExchanged      TicketStatus = 7 // replaced by a ticket of another order: see Order.Links
+
+	// A season ticket has these statuses only at the door of a game.
+
+	TicketNotCovered TicketStatus = 8 // it does not include the game
+	TicketDetached   TicketStatus = 9 // the game has become a ticket of its own
 )
 
-var ticketStatusNames = []string{"", "valid", "unpaid", "disputed", "refunded", "event_cancelled", "returned", "exchanged"}
+var ticketStatusNames = []string{"", "valid", "unpaid", "disputed", "refunded", "event_cancelled", "returned", "exchanged",
+	"not_covered", "detached"}
 
 func (s TicketStatus) String() string { return enumName(ticketStatusNames, "ticket_status_", uint8(s)) }
 

@@ -167,7 +167,7 @@ func (a *appleIssuer) describe(set ticket.Set, t ticket.Printable, l *locale.Loc
 		},
 	}
 	// A pass must outlast a postponement. So it has no expirationDate, and no relevantDate, a day after which Wallet hides it.
-	if details.Starts.IsSet() { // from iOS 18 on, this shows the pass on the lock screen
+	if details.Starts.IsSet() && !spec.IsSeason() { // from iOS 18 on, this shows the pass on the lock screen all that time
 		pass["relevantDates"] = []object{{
 			"startDate": venueTime(cmp.Or(details.Doors, details.Starts), spec),
 			"endDate":   venueTime(eventspec.LocalTime{UnixMs: spec.EndMs()}, spec),

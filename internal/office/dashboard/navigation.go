@@ -83,6 +83,8 @@ func (req *request) eventHas(page tab) bool {
 		return slices.Contains(voucherShopTabs, page.Path)
 	}
 	switch page.Path {
+	case "/door": // a season has no door of its own
+		return !req.Event.Spec.IsSeason()
 	case "/dates":
 		return req.IsShow()
 	case "/ballot":

@@ -53,10 +53,15 @@ var VerdictTexts = map[holdfast.Verdict]VerdictText{
 	holdfast.ScanWrongDoor:   {"Not for this door", "This door takes other tickets or add-ons."},
 	holdfast.ScanUnknownDoor: {"Choose your entrance", "The event has no entrance with this name. Reload the scanner and choose one."},
 	holdfast.ScanExchanged:   {"Exchanged", "The guest has received a new ticket by email. It may be for another date."},
+	holdfast.ScanNotCovered:  {"Season ticket, not for this game", "The guest needs a ticket for this game."},
+	holdfast.ScanDetached:    {"This game has its own ticket", "It was transferred, returned or reseated. Ask for the ticket from the email."},
 	holdfast.ScanInvalid:     {"Not a valid code", "It is not a ticket from this shop."},
 }
 
 func scanTicket(c *Call, in *organizer.ScanRequest) (out organizer.Scan, err error) {
+	if err := c.checkHasDoor(); err != nil {
+		return out, err
+	}
 	cmd := &command.Scan{Door: strings.TrimSpace(in.Door), Out: in.Out, AddOns: in.AddOns,
 		OfflineMs: holdfast.WallMs(in.OfflineAt)}
 	if at := c.Event.Spec.FindEntrance(in.Entrance, cmd.Door); at >= 0 && !strings.EqualFold(cmd.Door, c.Event.Spec.Entrances[at]) {
@@ -154,6 +159,7 @@ func newScan(e *view.Event, s holdfast.Scan) organizer.Scan {
 		out.Message = "Welcome, but the order is not paid yet"
 	}
 	if s.Known {
+		out.Season = isOfSeason(e, s.Ticket)
 		out.Seat = e.Layout.Label(s.Seat)
 		out.Category = e.Layout.Category(s.Seat, s.Tier)
 		if !e.Layout.IsAddOn(s.Seat) {
@@ -194,7 +200,7 @@ func listScans(c *Call, in *organizer.ScansRequest) (list organizer.ScanList, _ 
 func getAttendance(c *Call, _ *organizer.EventRef) (organizer.Attendance, error) {
 	a, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Attendance, query.None{})
 	out := organizer.Attendance{Tickets: a.Tickets, Arrived: a.Arrived, Inside: a.Inside, Conflicts: a.Conflicts,
-		Doors: []organizer.DoorCount{}}
+		Doors: []organizer.DoorCount{}, SeasonTickets: a.SeasonTickets, SeasonArrived: a.SeasonArrived}
 	for i, name := range eventinfo.DayNames(&c.Event.Spec, locale.English) {
 		if i < len(a.Days) { // the days may have changed between the two reads
 			out.Days = append(out.Days, organizer.DayCount{Name: name, Today: i == a.Today, Tickets: a.Days[i].Tickets,

@@ -27,7 +27,7 @@ const doorListReuse = 10
 
 func getDoorList(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 	signer, err := c.TicketSigner()
-	if err != nil {
+	if err = cmp.Or(err, c.checkHasDoor()); err != nil {
 		return organizer.File{}, err
 	}
 	data, err := c.doorLists.Load(c, c.Event.ID, func() ([]byte, time.Duration, error) {
@@ -41,7 +41,7 @@ func getDoorList(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 			}
 			tickets = append(tickets, t)
 		}
-		if err := c.addExternalCodes(&list); err != nil {
+		if err := cmp.Or(c.addExternalCodes(&list), c.addSeasons(&list)); err != nil {
 			return nil, 0, err
 		}
 		data, err := encodeDoorList(list, c.Event, tickets)
@@ -55,7 +55,7 @@ func getDoorList(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 }
 
 func (c *Call) addExternalCodes(list *organizer.DoorList) error {
-	for t, err := range conn.Items(context.WithoutCancel(c), c.DataClient, c.Event.EventRef, query.ExternalTickets, query.None{}) {
+	for t, err := range c.externalTicketsAtDoor(context.WithoutCancel(c)) {
 		if err != nil {
 			return err
 		}
@@ -108,6 +108,7 @@ func newDoorTicket(e *view.Event, t holdfast.DoorTicket) organizer.DoorTicket {
 	if len(e.Spec.Entrances) > 0 {
 		out.Tier = int(t.Tier)
 	}
+	out.Season = isOfSeason(e, t.Ref)
 	if !t.AddOn {
 		out.PriceType = e.Layout.PriceType(t.Type)
 	}

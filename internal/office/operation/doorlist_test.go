@@ -3,6 +3,7 @@ package operation
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -12,9 +13,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
-// The worst case: every ticket is an order of its own, and all have entered, through 40 doors in three hours.
-func TestDoorListOf50000TicketsIsBelowOneMegabyte(t *testing.T) {
-	e := &view.Event{Spec: eventspec.Spec{Tiers: []eventspec.Tier{{Name: "Seats"}}}}
+// fullStadium is the worst case: each of 50,000 tickets is an order of its own, and all have entered, through 40 doors in three
+// hours. 30,000 of them, at random seats, are season tickets.
+func fullStadium() (*view.Event, []holdfast.DoorTicket) {
+	const season = 7
+	e := &view.Event{Spec: eventspec.Spec{Tiers: []eventspec.Tier{{Name: "Seats"}}},
+		Seasons: []view.GameOf{{EventRef: holdfast.EventRef{ID: season}}}}
 	for block := range 50 {
 		section := eventspec.Section{Name: fmt.Sprint("Block ", 101+block), Tier: eventspec.TierOf(0)}
 		for row := range 25 {
@@ -33,6 +37,22 @@ func TestDoorListOf50000TicketsIsBelowOneMegabyte(t *testing.T) {
 			Inside: true, Door: fmt.Sprint("Gate ", random.IntN(40)),
 			ScannedAt: start.Add(time.Duration(random.Int64N(int64(3 * time.Hour))))})
 	}
+	for i := range 30_000 {
+		tickets[i].Ref.Event = season
+	}
+	return e, tickets
+}
+
+func BenchmarkDoorListOfAStadium(b *testing.B) {
+	e, tickets := fullStadium()
+	for b.Loop() {
+		data := must(encodeDoorList(organizer.DoorList{}, e, slices.Clone(tickets)))
+		b.ReportMetric(float64(len(data)), "bytes")
+	}
+}
+
+func TestDoorListOf50000TicketsIsBelowOneMegabyte(t *testing.T) {
+	e, tickets := fullStadium()
 	data, err := encodeDoorList(organizer.DoorList{}, e, tickets)
 	t.Logf("%d bytes", len(data))
 	if err != nil || len(data) >= 1_000_000 {

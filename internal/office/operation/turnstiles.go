@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -49,40 +51,78 @@ func (c *Call) recordCodesGivenOut(count int) error {
 	return c.send(&command.GiveOutTickets{ToTurnstiles: true})
 }
 
-// turnstilePage has the number of an order's change as its cursor.
+// turnstileCursor has the number of the latest change that was read, for the event's own orders under 0, and for each of its
+// seasons. So a season that joins the game later is read from its beginning. Its text is like 123_17-456.
+type turnstileCursor map[holdfast.EventID]uint64
+
+func parseTurnstileCursor(text string) (turnstileCursor, error) {
+	cursor := turnstileCursor{}
+	for i, part := range strings.Split(cmp.Or(text, "0"), "_") {
+		seasonText, changeText, _ := strings.Cut(part, "-")
+		if i == 0 {
+			seasonText = "0"
+			changeText = part
+		}
+		season, seasonErr := strconv.ParseUint(seasonText, 10, 32)
+		change, err := strconv.ParseUint(changeText, 10, 64)
+		if seasonErr != nil || err != nil {
+			return nil, errCursor
+		}
+		cursor[holdfast.EventID(season)] = change
+	}
+	return cursor, nil
+}
+
+func (cursor turnstileCursor) String() string {
+	text := strconv.FormatUint(cursor[0], 10)
+	for _, season := range slices.Sorted(maps.Keys(cursor)) {
+		if season != 0 {
+			text += fmt.Sprintf("_%d-%d", uint32(season), cursor[season])
+		}
+	}
+	return text
+}
+
+// turnstilePage returns the codes of the next orders that have changed, of the event and then of its seasons.
 func (c *Call) turnstilePage(in *organizer.EventListRequest) (list organizer.TurnstileCodeList, _ error) {
 	limit, err := pageLimit(in.Limit)
-	if err != nil {
+	if err = cmp.Or(err, c.checkHasDoor()); err != nil {
 		return list, err
 	}
-	after, err := strconv.ParseUint(cmp.Or(in.Cursor, "0"), 10, 64)
+	cursor, err := parseTurnstileCursor(in.Cursor)
 	if err != nil {
-		return list, errCursor
+		return list, err
 	}
 	signer, err := c.TicketSigner()
 	if err != nil {
 		return list, err
 	}
-	page, err := conn.Ask(c, c.DataClient, c.Event.EventRef, query.OrderFeed,
-		query.FeedRequest{ByChange: true, AfterChange: after, Limit: uint32(limit)})
-	if err != nil {
-		return list, err
-	}
-	if slices.ContainsFunc(page.Orders, func(o holdfast.Order) bool { return o.EventVersion > c.Event.Version }) {
-		if *c.Event, err = c.DataClient.Event(c, c.Event.EventRef); err != nil { // it may have got seats
+	list.Items = []organizer.TurnstileCode{}
+	for _, season := range append([]holdfast.EventRef{{}}, c.Event.SeasonsAtDoor()...) {
+		page, err := conn.Ask(c, c.DataClient, c.Event.EventRef, query.OrderFeed,
+			query.FeedRequest{ByChange: true, AfterChange: cursor[season.ID], Limit: uint32(limit), Season: season.ID})
+		if err != nil {
 			return list, err
 		}
-	}
-	list.Items = []organizer.TurnstileCode{}
-	for i := range page.Orders {
-		o := &page.Orders[i]
-		o.Event = c.Event.EventRef
-		for _, t := range o.Tickets {
-			list.Items = append(list.Items, turnstileCodes(c.Event, signer, o, t)...)
+		if slices.ContainsFunc(page.Orders, func(o holdfast.Order) bool { return o.EventVersion > c.Event.Version }) {
+			if *c.Event, err = c.DataClient.Event(c, c.Event.EventRef); err != nil { // it may have got seats
+				return list, err
+			}
 		}
-		after = page.Changes[i]
+		for i := range page.Orders {
+			o := &page.Orders[i]
+			o.Event = cmp.Or(season, c.Event.EventRef)
+			for _, t := range o.Tickets {
+				list.Items = append(list.Items, turnstileCodes(c.Event, signer, o, t)...)
+			}
+			cursor[season.ID] = page.Changes[i]
+		}
+		limit -= len(page.Orders)
+		if list.HasMore = page.More; list.HasMore {
+			break
+		}
 	}
-	list.Paging = organizer.Paging{HasMore: page.More, NextCursor: strconv.FormatUint(after, 10)}
+	list.NextCursor = cursor.String()
 	return list, nil
 }
 
@@ -193,7 +233,7 @@ func getCodePool(c *Call, _ *organizer.EventRef) (organizer.CodePool, error) {
 
 func importScans(c *Call, in *organizer.ScanUpload) (out organizer.ScanImport, _ error) {
 	data, err := c.unpackUpload(in.Data, 0)
-	if err != nil {
+	if err = cmp.Or(err, c.checkHasDoor()); err != nil {
 		return out, err
 	}
 	lines, err := soldtickets.ReadScans(data, soldtickets.ScanOptions{Encoding: in.Encoding, Zone: c.Event.Spec.TimeZone.Name,
@@ -208,7 +248,7 @@ func importScans(c *Call, in *organizer.ScanUpload) (out organizer.ScanImport, _
 	var scans []command.Command
 	for _, line := range lines {
 		t, ok := resolve(line.Code)
-		if !ok || t.Event != c.Event.ID {
+		if !ok || t.Event != c.Event.ID && !isOfSeason(c.Event, t.TicketRef) {
 			out.Unknown++
 			continue
 		}
@@ -237,13 +277,13 @@ func (c *Call) codeResolver() (func(code string) (ticketcode.Ticket, bool), erro
 		return nil, err
 	}
 	external := map[string]ticketcode.Ticket{}
-	for t, err := range c.externalTickets(c.Event.EventRef) {
+	for t, err := range c.externalTicketsAtDoor(c) {
 		if err != nil {
 			return nil, err
 		}
 		for _, code := range t.Codes {
 			t.Ref.Version = code.Version
-			external[code.Code] = ticketcode.Ticket{TicketRef: t.Ref, AddOn: c.Event.Layout.IsAddOn(t.Seat)}
+			external[code.Code] = ticketcode.Ticket{TicketRef: t.Ref, AddOn: t.AddOn}
 		}
 	}
 	return func(code string) (ticketcode.Ticket, bool) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -34,7 +35,7 @@ func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, er
 			return
 		}
 		words := nameWords(text)
-		orders := report.Orders(ctx, f.Client, f.Vault, f.Event.EventRef)
+		orders := report.DoorOrders(ctx, f.Client, f.Vault, f.Event)
 		code, codeErr := holdfast.ParseOrderCode(text)
 		likenessOf := func(o *report.Order, t holdfast.Ticket) likeness {
 			if codeErr == nil && code == o.PurchaseCode() { // the purchase began on another date
@@ -97,17 +98,46 @@ func (f Finder) otherOrdersOfPurchase(ctx context.Context, o *holdfast.Order, yi
 // orderWithAnyCode is orderWithCode for a text that may also be the name of a ticket, or its external code. It then returns that
 // ticket too.
 func (f Finder) orderWithAnyCode(ctx context.Context, text string) (report.Order, holdfast.TicketRef, error) {
-	o, err := f.orderWithCode(ctx, TrimTicketNumber(text))
+	o, err := f.orderAtDoor(ctx, TrimTicketNumber(text))
 	if !errors.Is(err, holdfast.NotFound) {
 		ticket, _ := holdfast.ParseTicketName(text)
 		return o, ticket, err
 	}
 	ticket, externalErr := f.TicketOfExternalCode(ctx, text)
-	if externalErr != nil || ticket.Event != f.Event.ID {
+	isOfSeason := slices.ContainsFunc(f.Event.SeasonsAtDoor(), func(season holdfast.EventRef) bool { return season.ID == ticket.Event })
+	if externalErr != nil || ticket.Event != f.Event.ID && !isOfSeason {
 		return o, ticket, cmp.Or(externalErr, err)
 	}
-	o, err = f.orderWithCode(ctx, ticket.Order.String())
+	o, err = f.orderAtDoor(ctx, ticket.Order.String())
 	return o, ticket, err
+}
+
+// orderAtDoor is orderWithCode for a code that may also belong to one of the event's seasons.
+func (f Finder) orderAtDoor(ctx context.Context, text string) (report.Order, error) {
+	o, err := f.orderWithCode(ctx, text)
+	code, codeErr := holdfast.ParseOrderCode(text)
+	for _, season := range f.Event.SeasonsAtDoor() {
+		if codeErr == nil && errors.Is(err, holdfast.NotFound) {
+			o, err = f.seasonOrder(ctx, season, code)
+		}
+	}
+	return o, err
+}
+
+// seasonOrder returns an order of a season as the door of f.Event sees it.
+func (f Finder) seasonOrder(ctx context.Context, season holdfast.EventRef, code holdfast.OrderCode) (report.Order, error) {
+	sold, err := conn.Ask(ctx, f.Client, season, query.OrderByCode, query.OrderCodeRequest{Code: code})
+	if err != nil {
+		return report.Order{}, err
+	}
+	position, err := conn.Ask(ctx, f.Client, season, query.OrderPosition, query.OrderRequest{Order: sold.ID})
+	if err != nil {
+		return report.Order{}, err
+	}
+	for o, err := range report.OrdersIn(ctx, f.Client, f.Vault, f.Event.EventRef, query.Range{Season: season.ID, From: position, Limit: 1}) {
+		return o, err
+	}
+	return report.Order{}, holdfast.OrderUnknown
 }
 
 // orderWithCode returns an error of kind holdfast.NotFound if the text is not the code of an order.

@@ -48,6 +48,19 @@ func Orders(
 	return OrdersIn(ctx, c, vault, event, query.Range{})
 }
 
+// DoorOrders returns the orders of an event, and then those of its seasons as its door sees them: see query.Range.Season.
+func DoorOrders(ctx context.Context, c *client.Client, vault *person.Vault, e *view.Event) iter.Seq2[Order, error] {
+	return func(yield func(Order, error) bool) {
+		for _, season := range append([]holdfast.EventRef{{}}, e.SeasonsAtDoor()...) {
+			for o, err := range OrdersIn(ctx, c, vault, e.EventRef, query.Range{Season: season.ID}) {
+				if !yield(o, err) || err != nil {
+					return
+				}
+			}
+		}
+	}
+}
+
 // OrdersIn is Orders for a range of the orders.
 func OrdersIn(
 	ctx context.Context, c *client.Client, vault *person.Vault, event holdfast.EventRef, part query.Range,

@@ -39,7 +39,7 @@ func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *view.Ev
 	case "orders":
 		return OrderTable(e, orders), nil
 	case "guests":
-		return GuestTable(e, orders), nil
+		return GuestTable(e, DoorOrders(ctx, c, vault, e)), nil
 	case "campaigns":
 		if vault == nil {
 			return sheet.Table{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "master-keys-file",

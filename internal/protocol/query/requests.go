@@ -144,6 +144,9 @@ type Holder struct {
 type Range struct {
 	From  uint32 `cbor:",omitzero"` // the position of the first item, counted from 0
 	Limit uint32 `cbor:",omitzero"` // the most items; 0: no limit
+	// Season asks a game for the orders of one of its seasons instead of its own. Their tickets are as the game's door sees
+	// them: with the game's seats, tiers, price types and scans, and with their status for that game.
+	Season holdfast.EventID `cbor:",omitzero"`
 }
 
 // Within returns the bounds of the range in a list of this length, as for a slice.
@@ -215,10 +218,11 @@ const FeedOrdersMax = 200
 // or else those from a position on. A position counts the orders of the event in the order of sale, from 0.
 type FeedRequest struct {
 	ByChange    bool
-	AfterChange uint64   // with ByChange: only orders whose latest change has a higher number
-	Positions   []uint32 `cbor:",omitempty"`
-	From        uint32   `cbor:",omitzero"`
-	Limit       uint32   // more than FeedOrdersMax counts as that
+	AfterChange uint64           // with ByChange: only orders whose latest change has a higher number
+	Positions   []uint32         `cbor:",omitempty"`
+	From        uint32           `cbor:",omitzero"`
+	Limit       uint32           // more than FeedOrdersMax counts as that
+	Season      holdfast.EventID `cbor:",omitzero"` // as in Range
 }
 
 // FeedPage answers a FeedRequest.

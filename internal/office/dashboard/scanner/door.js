@@ -136,7 +136,7 @@ export class Door extends EventTarget {
         t.version = Math.max(t.version ?? 0, scan.version ?? 0);
       } else if (scan.sentAt && scan.answer.other_door) {
         Object.assign(t, { door: scan.answer.other_door, since: Date.parse(scan.answer.other_at) / 1000 });
-      } else if (scan.sentAt && ["refunded", "on_resale", "exchanged", "cancelled"].includes(scan.answer.verdict)) {
+      } else if (scan.sentAt && ["refunded", "on_resale", "exchanged", "cancelled", "detached"].includes(scan.answer.verdict)) {
         t.refusal = scan.answer.verdict;
       }
     }
@@ -169,7 +169,9 @@ export class Door extends EventTarget {
     const entrance = this.#entrance(scan.request);
     const code = codes && await (findCode(codes[0]) ? this.#verify(codes.map(parse)) : this.#findExternal(codes));
     if (codes && !code) return { verdict: (findCode(codes[0]) ? this.keys : !this.hasExternalCodes) ? "invalid" : "unknown" };
-    if (code && code.event !== this.list.event) return { verdict: "wrong_event" };
+    if (code && this.list.other_seasons?.includes(code.event)) return { verdict: "not_covered" };
+    const isOfSeason = this.list.seasons?.includes(code?.event);
+    if (code && code.event !== this.list.event && !isOfSeason) return { verdict: "wrong_event" };
     const t = this.#ticket(code?.ticket ?? ticket, code?.add_on);
     scan.version = code?.version;
     const unknownDoor = !entrance && this.list.entrances?.some((other) => other.tiers);
@@ -180,7 +182,8 @@ export class Door extends EventTarget {
     const answer = { verdict, ticket: t.ticket, offline: true, unlisted: !t.seat };
     if (verdict !== "unknown" && !(code?.version > (t.version ?? 0))) answer.seat = t.seat;
     if (verdict === "already_in") Object.assign(answer, { other_door: t.door, other_at: new Date(t.since * 1000) });
-    return { ...answer, category: t.category, price_type: t.price_type, invoice_open: t.invoice_open };
+    return { ...answer, category: t.category, price_type: t.price_type, invoice_open: t.invoice_open,
+      season: t.season || isOfSeason };
   }
 
   // #findExternal returns what parse would for a signed code of the same ticket.

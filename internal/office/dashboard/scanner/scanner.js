@@ -64,7 +64,7 @@ function showVerdict({ answer }) {
     if (unpaid) detail = "The order is not paid yet. Tell the box office.";
   }
   const tone = unpaid || checkID ? "warn" : toneOf(answer.verdict);
-  show(tone, title, join(answer.category, answer.seat, answer.price_type),
+  show(tone, title, join(answer.season && "Season ticket", answer.category, answer.seat, answer.price_type),
     join(detail || answer.ticket, answer.offline && "offline"));
   speak();
   signal(tone);
@@ -194,7 +194,7 @@ $("#search").onsubmit = async (event) => {
     const state = t.door ? `Checked in at ${t.door}, ${clock(t.since * 1000)}` : t.refusal && titleOf(t.refusal);
     const action = t.door ? "Scan out" : !t.refusal && "Check in";
     return row(t.door ? "warn" : t.refusal ? "bad" : "idle", join(t.name, t.ticket),
-      join(t.category, t.seat, t.price_type, t.transferred_version && "Transferred or reissued", state), action, async ({ target }) => {
+      join(t.season && "Season ticket", t.category, t.seat, t.price_type, t.transferred_version && "Transferred or reissued", state), action, async ({ target }) => {
         target.disabled = true;
         // Like a scan, it uses up an add-on only at a door for add-ons.
         await check({ ticket: t.ticket }, Boolean(t.door), t.door ? Boolean(t.add_on) : undefined);
