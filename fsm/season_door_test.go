@@ -124,6 +124,9 @@ func TestSeasonEntriesSurviveMigrationAndOffloading(t *testing.T) {
 	c := clubOn(shardWithNeighbour(t, 3))
 	o := c.buy(theEvent, wantSeats(1, 0, 1))
 	c.scanAt(1, holdfast.ScanWelcome, command.Scan{Ticket: c.codeOf(o.ID, 2)})
+	for _, id := range c.ids {
+		c.on(id, &command.SetSale{State: holdfast.SalePaused})
+	}
 	to := shardWithNeighbour(t, 4)
 	equal(t, "migration", migrate(c.shard, to), holdfast.OK)
 	c.shard = to

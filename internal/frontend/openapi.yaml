@@ -1385,7 +1385,7 @@ components:
       properties:
         id: {type: string}
         name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
-        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged, not_covered, detached]}
         version: {type: integer, description: rises when the ticket is reseated or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
         actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
@@ -1655,7 +1655,7 @@ components:
             properties:
               id: {type: string}
               name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
-              status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
+              status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged, not_covered, detached]}
               version: {type: integer, description: rises when the ticket is reseated or is reissued; the code of a lower one is not valid}
               seat: {$ref: '#/components/schemas/TicketSeat'}
               actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
@@ -1722,7 +1722,7 @@ components:
             properties:
               id: {type: string}
               name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
-              status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
+              status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged, not_covered, detached]}
               version: {type: integer, description: rises when the ticket is reseated or is reissued; the code of a lower one is not valid}
               seat: {$ref: '#/components/schemas/TicketSeat'}
               actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}

@@ -2587,6 +2587,8 @@ components:
         conflicts: {type: integer, description: entries too many}
         doors: {items: {$ref: '#/components/schemas/DoorCount'}, type: array}
         days: {items: {$ref: '#/components/schemas/DayCount'}, type: array, description: absent for an event of one day}
+        season_tickets: {type: integer, description: the season tickets among tickets}
+        season_arrived: {type: integer, description: and among arrived}
       type: object
       required: [tickets, arrived, inside, conflicts, doors]
       description: Attendance counts who is in.
@@ -3802,6 +3804,7 @@ components:
         refusal: {type: string, description: 'the verdict, if the ticket is not valid'}
         invoice_open: {type: boolean, description: 'it enters, but is not paid for yet'}
         add_on: {type: boolean}
+        season: {type: boolean, description: it is a season ticket}
         tier: {type: integer, description: see Entrance}
         days: {items: {type: integer}, type: array, description: 'it enters once on each of these days, from 0; absent: once in all'}
         seat: {type: string}
@@ -4400,7 +4403,7 @@ components:
       properties:
         id: {type: string}
         name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
-        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged, not_covered, detached]}
         version: {type: integer, description: rises when the ticket is reseated or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
         actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
@@ -4851,7 +4854,7 @@ components:
       properties:
         id: {type: string}
         name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
-        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged, not_covered, detached]}
         version: {type: integer, description: rises when the ticket is reseated or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
         actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
@@ -5347,7 +5350,7 @@ components:
     Scan:
       properties:
         id: {type: string}
-        verdict: {type: string, description: 'verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, add_on, not_add_on, transferred, replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door, unknown_door, moved or invalid.'}
+        verdict: {type: string, description: 'verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, add_on, not_add_on, transferred, replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door, unknown_door, exchanged or invalid; for a season ticket also not_covered or detached.'}
         passes: {type: boolean, description: the guest may go through the door}
         message: {type: string, description: the verdict in a few words of English}
         ticket: {type: string}
@@ -5360,6 +5363,7 @@ components:
         at: {type: string, format: date-time}
         offline: {type: boolean}
         undone: {type: boolean}
+        season: {type: boolean, description: it is a season ticket}
         invoice_open: {type: boolean, description: 'invoice_open: the guest may pass, but the order''s invoice is not paid. Lists of scans lack it.'}
         check_id: {type: boolean, description: 'check_id: the ticket is personalized, and the guest must show an id with the name holder. If that cannot be read, holder is missing, and the printed name counts. Lists of scans lack both.'}
         holder: {type: string}
@@ -5716,7 +5720,7 @@ components:
       properties:
         id: {type: string}
         name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
-        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged, not_covered, detached]}
         version: {type: integer, description: rises when the ticket is reseated or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
         actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
@@ -5900,7 +5904,7 @@ components:
         order: {type: string}
         number: {type: integer, description: its position in that order}
         is_credit: {type: boolean}
-        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged, not_covered, detached]}
         usable: {type: boolean, description: it can pay now}
         currency: {type: string, pattern: '^[a-z]{3}$'}
         value_minor: {type: integer}

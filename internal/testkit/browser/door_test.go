@@ -50,6 +50,7 @@ type venue struct {
 	secrets *clustersecret.Secrets
 	vault   *person.Vault
 	now     func() time.Time // of the frontend
+	pages   string           // the dashboard's path of the event at whose door the scanners stand
 }
 
 func newVenue(t *testing.T, entrances ...string) *venue {
@@ -67,6 +68,7 @@ func newVenue(t *testing.T, entrances ...string) *venue {
 	v := &venue{
 		T:       t,
 		now:     time.Now,
+		pages:   doorPages,
 		cluster: testcluster.New(t, testcluster.Config{}),
 		secrets: clustersecret.New(secretfile.Secret{1}),
 	}
@@ -159,7 +161,7 @@ func (v *venue) openScanner(door, host string) *scanner {
 	}`)
 	s.beforeEveryPage("be like Safari 15", likeSafari15)
 	v.signIn(s.tab, "door@example.org")
-	s.open(doorPages + "/scanner")
+	s.open(v.pages + "/scanner")
 	s.untilText("the list is loaded", "#list-state", "Offline list")
 	s.eval("name the door", fmt.Sprintf(`void(door.value = %q, door.onchange())`, door))
 	return s
