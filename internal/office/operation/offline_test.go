@@ -86,7 +86,8 @@ func TestOfflineVerdictsEqualOnlineVerdicts(t *testing.T) {
 	}
 	for verdict := range VerdictTexts {
 		isReached := slices.ContainsFunc(scans, func(s offlineScan) bool { return s.online == verdict.String() })
-		if !isReached && !testing.Short() {
+		needsSeason := verdict == holdfast.ScanNotCovered || verdict == holdfast.ScanDetached // see TestAGamesDoorTakesSeasonTickets
+		if !isReached && !needsSeason && !testing.Short() {
 			t.Errorf("no scan got the verdict %s", verdict)
 		}
 	}

@@ -72,6 +72,9 @@ func OrdersIn(
 			read = query.ReportWithPersons
 		}
 		for page, err := range conn.Pages(ctx, c, event, read, part) {
+			for i := 0; part.Season != 0 && i < len(page.Orders); i++ { // their people are encrypted for the season
+				page.Orders[i].Event = holdfast.EventRef{ID: part.Season, Shard: event.Shard}
+			}
 			var orders []Order
 			if err == nil {
 				orders, err = WithPeople(ctx, c, vault, page)
