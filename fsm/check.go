@@ -29,6 +29,7 @@ func (m *Machine) Check() []Violation {
 	c.checkShows()
 	c.checkSeasons()
 	c.checkPurchases()
+	c.checkSeasonGames()
 	c.checkDedupTable()
 	c.require(c.state.audit.IndexesAreRight(), RuleIndex, "the indexes of the audit log are wrong")
 	c.checkBallots()

@@ -52,7 +52,7 @@ func (c *checker) checkTransfersOf(o *orderRecord, details *orderDetails, index 
 		version = max(version, x.Version)
 		count[x.State]++
 	}
-	withOthers := count[holdfast.TransferPending]+count[holdfast.TransferAccepted] > 0
+	withOthers := count[holdfast.TransferPending] > 0 || count[holdfast.TransferAccepted] > 0 && !c.state.isDetached(o)
 	if !ok || version > t.Version || started > holdfast.TransfersPerTicketMax ||
 		withOthers && details.ForResale.has(index) {
 		c.require(false, RuleHolder,
@@ -68,7 +68,7 @@ func (c *checker) checkResale(order orderSlot, details *orderDetails, index int,
 	e := c.state.events[h.Event]
 	c.require(
 		details.Returned.has(index) && !details.Refunded.has(index) && o.State == holdfast.OrderPaid &&
-			c.state.refundsOnline(o),
+			(c.state.refundsOnline(o) || c.state.isDetached(o)),
 		RuleResale,
 		"ticket %d of %s is returned, but has its seat or its refund, or the order is %s",
 		index+1,

@@ -29,7 +29,6 @@ func (s *state) datesToCancel(e *event, allDates bool) []*event {
 func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome {
 	dates := slices.DeleteFunc(m.state.datesToCancel(e, c.AllDates), (*event).isCancelled)
 	played := m.state.checkCancellation(e)
-	hasOrders := func(date *event) bool { return len(date.orders) > 0 || m.state.hasSeasonOrders(date) }
 	switch {
 	case len(dates) == 0:
 		return holdfast.OK
@@ -41,10 +40,13 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 		return e.refuse(c, conflict("status", "the event is a draft that buyers have not seen: delete it instead"))
 	case c.AllDates && e.spec.IsOver(m.state.wallMs):
 		return e.refuse(c, conflict("all-dates", "this date is over, and would be refunded too: name a coming date of the show"))
-	case !c.Confirm && slices.ContainsFunc(dates, hasOrders):
+	case !c.Confirm && slices.ContainsFunc(dates, m.state.hasHolders):
 		text := "all their orders are refunded"
 		if e.scans.Len() > 0 {
 			text += ", including checked-in tickets"
+		}
+		if len(e.seasons) > 0 {
+			text += ", and season tickets get their shares back"
 		}
 		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "status", Text: text}}))
 	}

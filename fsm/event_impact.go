@@ -14,12 +14,12 @@ import (
 
 // impactsOf lists the impacts of replacing the event's description with next, which must keep the numbers of all sold
 // seats and their price types.
-func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
+func (s *state) impactsOf(e *event, next *eventspec.Spec) (impacts []view.Impact) {
 	if e.spec.Status == eventspec.StatusCancelled {
 		return nil
 	}
 	impacts = e.renamesOfTakenTickets(next)
-	if len(e.orders) == 0 {
+	if !s.hasHolders(e) {
 		return impacts
 	}
 	impacts = append(impacts, e.impactsOfAddedGames(next)...)

@@ -79,7 +79,7 @@ func (m *Machine) changeVenue(e *event, c *command.ChangeVenue) holdfast.Outcome
 	if r := refusalOf(holdfast.EventInvalid, next.CheckStructure()); r != nil {
 		return e.refuse(c, r)
 	}
-	impacts := e.impactsOf(&next)
+	impacts := m.state.impactsOf(e, &next)
 	if len(impacts) > 0 && !c.Confirm {
 		return e.refuse(c, needsConfirmation(impacts))
 	}

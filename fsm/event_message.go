@@ -59,7 +59,7 @@ func (m *Machine) emailHoldersOfEvent(e *event, c *command.EmailHolders) holdfas
 		return e.refuse(c, conflict("event", "the event is cancelled, so there are no ticket holders"))
 	case c.Waitlist && len(m.waitlistAddresses(e)) == 0:
 		return e.refuse(c, conflict("event", "nobody on its waitlist has given an email address"))
-	case !c.Waitlist && len(e.orders) == 0:
+	case !c.Waitlist && !m.state.hasHolders(e):
 		return e.refuse(c, conflict("event", "the event has no orders, so there are no ticket holders"))
 	case len(all) >= m.state.limits.MessagesPerEventMax:
 		return e.refuse(c, conflict("event", "its holders have had %d emails, which is the limit for one date", len(all)))
@@ -94,12 +94,17 @@ func (e *event) messageSweep() orderSweep {
 // holdersOf yields the address of each person who holds tickets of an order, with the transfer of a friend, or with nil
 // for the buyer. It leaves out people without an address and those who were erased. An address may come more than once.
 func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.EmailHash, *transferRecord] {
+	return s.holdersOfTickets(o, everyTicket)
+}
+
+// holdersOfTickets is holdersOf for some of the order's tickets.
+func (s *state) holdersOfTickets(o *orderRecord, tickets ticketSet) iter.Seq2[holdfast.EmailHash, *transferRecord] {
 	return func(yield func(holdfast.EmailHash, *transferRecord) bool) {
 		isKnown := func(address holdfast.EmailHash, isStored bool) bool {
 			return address != holdfast.EmailHash{} && isStored
 		}
 		details := s.detailsOf(o)
-		held := s.openTickets(o).without(details.ForResale)
+		held := s.openTickets(o).without(details.ForResale).among(tickets)
 		buyerHolds := !held.without(s.transferred(&details)).isEmpty()
 		address := s.purchaseOf(o).EmailHash
 		if buyerHolds && isKnown(address, s.hasBuyer(o)) && !yield(address, nil) {
@@ -114,12 +119,13 @@ func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.EmailHash, *transfe
 	}
 }
 
-// emailMessage adds the event's latest message to the outbox, for those holders of an order who have not got it yet.
-func (m *Machine) emailMessage(e *event, order orderSlot) {
+// emailMessage adds the event's latest message to the outbox, for those holders of some tickets who have not got it yet. Their
+// order is one of the event, or of one of its seasons.
+func (m *Machine) emailMessage(e *event, order orderSlot, tickets ticketSet) {
 	if e.emailed == nil {
 		e.indexEmailed()
 	}
-	for address, friend := range m.state.holdersOf(m.state.orders.At(order)) {
+	for address, friend := range m.state.holdersOfTickets(m.state.orders.At(order), tickets) {
 		if e.emailed[address] || len(e.Notices.Emailed) >= m.state.limits.EmailedBytesMax {
 			continue
 		}
@@ -127,6 +133,10 @@ func (m *Machine) emailMessage(e *event, order orderSlot) {
 		e.Notices.Emailed = append(e.Notices.Emailed, address[:]...)
 		mail := effectRecord{Kind: holdfast.EffectReceipt, State: holdfast.EffectPending, Order: order, Event: e.index,
 			Reason: holdfast.NotificationMessage, Message: uint8(len(e.Notices.Messages))}
+		if season := m.state.dateOf(order); season != e {
+			mail.Event = season.index
+			mail.Game = e.id
+		}
 		if friend != nil {
 			mail.Tickets = ticketAt(friend.Index)
 			mail.Subject = aboutTransfer(friend)
@@ -160,7 +170,7 @@ func (m *Machine) dueEffectView(slot effectSlot) holdfast.Effect {
 	s := &m.state
 	v := s.effectView(slot)
 	x := s.effects.At(slot)
-	notices := &s.events[x.Event].Notices
+	notices := &s.eventNamedBy(x).Notices
 	switch {
 	case x.Kind == holdfast.EffectCredit:
 		v.Card = s.traitsOf(s.orders.At(x.Order))[holdfast.Card]
@@ -170,7 +180,8 @@ func (m *Machine) dueEffectView(slot effectSlot) holdfast.Effect {
 		v.Text = notices.Messages[x.Message-1].Text
 	case x.Reason == holdfast.NotificationPostponed:
 		v.Text = notices.PostponementText
-	case x.Reason == holdfast.NotificationEventCancelled, x.Reason == holdfast.NotificationWaitlistCancelled:
+	case x.Reason == holdfast.NotificationEventCancelled, x.Reason == holdfast.NotificationWaitlistCancelled,
+		x.Reason == holdfast.NotificationGameCancelled:
 		v.Text = notices.CancellationText
 	case x.Reason == holdfast.NotificationBanned:
 		v.Text = s.strictestBanOfPurchase(s.events[x.Event], new(s.purchaseOf(s.orders.At(x.Order)))).Appeal
@@ -185,7 +196,8 @@ func (x *effectRecord) hasMessage() bool {
 
 // hasItsMessage reports whether an effect names a message of its event if, and only if, it emails one.
 func (s *state) hasItsMessage(x *effectRecord) bool {
-	return x.hasMessage() == (x.Message > 0) && int(x.Message) <= len(s.events[x.Event].Notices.Messages)
+	e := s.eventNamedBy(x)
+	return e != nil && x.hasMessage() == (x.Message > 0) && int(x.Message) <= len(e.Notices.Messages)
 }
 
 func (notices *holderNotices) areConsistent() bool {

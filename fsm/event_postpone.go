@@ -102,12 +102,12 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 	case len(earlier) > postponementsMax:
 		return e.refuse(c,
 			invalid("refund-until", "%d earlier deadlines are still running: choose a later one", len(earlier)))
-	case (len(e.orders) > 0 || m.state.hasSeasonOrders(e)) && !c.Confirm:
+	case m.state.hasHolders(e) && !c.Confirm:
 		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "starts", Text: "they are for another date"}}))
 	}
 
 	if plan.corrects {
-		m.notifyOf(e, e.impactsOf(&next))
+		m.notifyOf(e, m.state.impactsOf(e, &next))
 	} else {
 		m.cancelBankTransfers(e)
 	}

@@ -87,5 +87,7 @@ func (sv *StateView) statement(id holdfast.EventID, pause func()) view.Statement
 		pause()
 		tally.AddOrder(&o)
 	}
-	return tally.Statement(e.Deductions)
+	statement := tally.Statement(e.Deductions)
+	statement.Season = sv.state.seasonSums(e, pause)
+	return statement
 }

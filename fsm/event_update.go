@@ -135,7 +135,7 @@ func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
 			return u
 		}
 	}
-	u.impacts = e.impactsOf(&u.next)
+	u.impacts = m.state.impactsOf(e, &u.next)
 	return u
 }
 

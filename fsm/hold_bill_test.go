@@ -14,7 +14,7 @@ import (
 func TestOrderTotalsAreStoredOnlyIfTheyDifferFromTheDefault(t *testing.T) {
 	equal(t, "bytes of an order", unsafe.Sizeof(orderRecord{}), 128)
 	equal(t, "bytes of a ticket", unsafe.Sizeof(ticketRecord{}), 64)
-	equal(t, "bytes of a ledger entry", unsafe.Sizeof(entryRecord{}), 432)
+	equal(t, "bytes of a ledger entry", unsafe.Sizeof(entryRecord{}), 544)
 	s := newSale(t)
 	plain := s.order(0, "pi_plain")
 	refunded := s.order(1, "pi_refunded")

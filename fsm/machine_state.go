@@ -600,6 +600,7 @@ type effectRecord struct {
 	Undecided bool
 
 	Subject effectSubject
+	Game    holdfast.EventID             // the game that an email about a season's order is about, or 0
 	Also    container.Chain[topicRecord] // the further topics of an email
 }
 

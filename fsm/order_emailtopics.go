@@ -14,6 +14,7 @@ type topicRecord struct {
 	Order       holdfast.OrderID
 	Tickets     ticketSet
 	AmountMinor int64
+	Game        holdfast.EventID
 	Refund      uint16
 	Reason      holdfast.NotificationReason
 }
@@ -56,7 +57,7 @@ func (m *Machine) addEmail(friend holdfast.EmailHash, email effectRecord) effect
 	if id, exists := m.emailsOfAction[to]; exists {
 		slot := m.findEffect(id)
 		earlier := s.effects.Edit(slot)
-		if topicRank(earlier.Reason) >= topicRank(email.Reason) {
+		if topicRank(earlier) >= topicRank(&email) {
 			s.emailTopics.Append(&earlier.Also, s.topicOf(&email))
 			return 0
 		}
@@ -76,26 +77,28 @@ func (m *Machine) addEmail(friend holdfast.EmailHash, email effectRecord) effect
 }
 
 // topicRank decides which topic of an email is the main one: the first with the highest rank. A consequence ranks below its
-// cause, as a refund does below a cancellation.
-func topicRank(reason holdfast.NotificationReason) int {
-	switch {
+// cause, as a refund does below a cancellation. An email about a game of a season ticket cannot tell of other tickets.
+func topicRank(email *effectRecord) int {
+	switch reason := email.Reason; {
 	case reason == holdfast.NotificationPaymentLinkCancelled:
 		return 0
 	case reason.IsAboutRefund(), reason == holdfast.NotificationTransferCancelled:
 		return 1
+	case email.Game != 0:
+		return 2
 	}
-	return 2
+	return 3
 }
 
 func (s *state) topicOf(email *effectRecord) topicRecord {
 	return topicRecord{Order: s.orderID(email.Order), Tickets: email.Tickets, AmountMinor: email.Amount, Refund: email.Refund,
-		Reason: email.Reason}
+		Reason: email.Reason, Game: email.Game}
 }
 
 func (s *state) topicViews(email *effectRecord) (views []holdfast.EmailTopic) {
 	for _, t := range s.emailTopics.Values(email.Also) {
 		views = append(views, holdfast.EmailTopic{Reason: t.Reason, Order: t.Order, Tickets: t.Tickets.numbers(),
-			AmountMinor: t.AmountMinor, Refund: t.Refund})
+			AmountMinor: t.AmountMinor, Refund: t.Refund, Game: s.gameVersion(t.Game)})
 	}
 	return views
 }
@@ -106,4 +109,5 @@ func (t *topicRecord) fields(c *wire.Codec) {
 	wire.Int(c, 3, &t.AmountMinor)
 	wire.Uint(c, 4, &t.Refund)
 	wire.Uint(c, 5, &t.Reason)
+	wire.Uint(c, 6, &t.Game)
 }

@@ -50,6 +50,8 @@ type changePlan struct {
 	credit             []fund               // the same, as money
 	refunds            []refundRecord       // what the new order does not need of the credit
 	waiver             waiver
+
+	seasonTicket holdfast.TicketNumber // see changeRecord
 }
 
 // difference returns what the buyer pays or, if it is negative, gets back.

@@ -144,8 +144,12 @@ func (s *state) lineViews(o *orderRecord, entry *entryRecord) (views []holdfast.
 		if o.Kind == holdfast.SoldAsCredit && line.Kind == holdfast.PartTicket { // its tier is that of any amount
 			name = holdfast.CreditName
 		}
-		views = append(views, holdfast.ReceiptLine{Kind: line.Kind, Name: name, Count: int(line.Count),
-			Taxed: holdfast.Taxed{TaxBps: line.TaxBps, GrossMinor: line.GrossMinor, TaxMinor: line.TaxMinor}})
+		v := holdfast.ReceiptLine{Kind: line.Kind, Name: name, Count: int(line.Count),
+			Taxed: holdfast.Taxed{TaxBps: line.TaxBps, GrossMinor: line.GrossMinor, TaxMinor: line.TaxMinor}}
+		if line.Kind == holdfast.PartGameShare {
+			v.GameStarts = holdfast.WallTime(entry.GameStartsMs)
+		}
+		views = append(views, v)
 	}
 	return views
 }

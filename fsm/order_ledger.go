@@ -23,25 +23,31 @@ type entryRecord struct {
 	Tickets       ticketSet
 	Kept, Credit  taxedSums
 	RefundedFees  taxedSums
-	DonationMinor int64      // it has its own sign too
-	Older         ledgerSlot // the order's previous entry; 0: none
-	Receipt       uint32     // serial of its receipt or credit note: see order_receipt.go; 0: none
-	Issued        issuedAmounts
-	Kind          holdfast.LedgerEntryKind
-	OrderFee      bool
-	Rounding      [eventspec.TaxClasses]int16 // added to the tax at each rate, and taken from the net: see roundTax
+	DonationMinor int64 // it has its own sign too
+	// Shares is added too: see season_shares.go. If the entry takes the shares of one game, Game and GameStartsMs say which.
+	Shares       taxedSums
+	GameStartsMs int64
+	Game         holdfast.EventID
+	Older        ledgerSlot // the order's previous entry; 0: none
+	Receipt      uint32     // serial of its receipt or credit note: see order_receipt.go; 0: none
+	Issued       issuedAmounts
+	Kind         holdfast.LedgerEntryKind
+	OrderFee     bool
+	Rounding     [eventspec.TaxClasses]int16 // added to the tax at each rate, and taken from the net: see roundTax
 }
 
 // hasSums reports whether the entry books money beside its tickets and the fee per order.
 func (x *entryRecord) hasSums() bool {
-	return x.Kept != taxedSums{} || x.Credit != taxedSums{} || x.RefundedFees != taxedSums{} || x.DonationMinor != 0
+	return x.Kept != taxedSums{} || x.Credit != taxedSums{} || x.RefundedFees != taxedSums{} || x.DonationMinor != 0 ||
+		x.Shares != taxedSums{}
 }
 
 // entriesMax limits an order's entry records. Beyond holdfast.LedgerEntriesMax, an order can still get one refund for
 // each ticket and for its fees, a sale and a failed capture for each payment attempt, a chargeback and its reversal
-// for each dispute, a refund of what it has kept in each exchange, and one of its donation, also after each reversal.
+// for each dispute, a refund of what it has kept in each exchange, and one of its donation, also after each reversal. A
+// season's order can get one for each game that is cancelled or detached.
 const entriesMax = holdfast.LedgerEntriesMax + holdfast.UnitsPerOrderMax + 1 + 2*holdfast.AttemptsMax + 2*holdfast.DisputesMax +
-	holdfast.LinksPerOrderMax + 1 + holdfast.DisputesMax
+	holdfast.LinksPerOrderMax + 1 + holdfast.DisputesMax + eventspec.SeasonGamesMax
 
 // taxedSum is a sum of money and the tax that it contains. FeesMinor and FeeTaxMinor are the parts of the two that are fees.
 type taxedSum struct{ Minor, TaxMinor, FeesMinor, FeeTaxMinor int64 }
@@ -157,7 +163,8 @@ type orderValue struct {
 	kept      taxedSums // what the organizer kept of refunded tickets
 	donation  int64     // see order_donation.go
 
-	unassigned int64 // see orderDetails.UnassignedMinor
+	unassigned int64     // see orderDetails.UnassignedMinor
+	left       leftGames // lines lacks their shares
 
 	// Once the fees are refunded, lines has none, and refundedFees has those that it would have.
 	feesRefunded bool
@@ -172,6 +179,9 @@ func (s *state) valueOf(o *orderRecord) orderValue {
 	v.donation = details.DonationMinor
 	v.open = s.openTickets(o)
 	v.orderFee = !v.open.isEmpty() || details.FeeStays
+	if details.EntryCount > 0 { // no share has left an order that has only its sale
+		v.left = s.leftGamesOf(o)
+	}
 	s.sumOpenLines(o, &v)
 	return v
 }
@@ -181,9 +191,14 @@ func (s *state) sumOpenLines(o *orderRecord, v *orderValue) {
 	v.lines, _, v.refundedFees = s.worthOfLines(o, v, v.open, v.orderFee)
 }
 
-// worthOfLines is sumLines without the fees that have been refunded alone, which it returns last.
+// worthOfLines is sumLines without the shares that have left, and without the fees that have been refunded alone, which it returns last.
 func (s *state) worthOfLines(o *orderRecord, v *orderValue, tickets ticketSet, orderFee bool) (sum lineSum, fees, refunded taxedSums) {
 	sum, fees = s.sumLines(o, &v.quote, tickets, orderFee)
+	if v.left != nil {
+		left, leftFees := s.sumLeft(o, v, tickets)
+		sum = lineSum{sum.Plus(left.Negated()), sum.taxed.minus(left.taxed)}
+		fees = fees.minus(leftFees)
+	}
 	if !v.feesRefunded {
 		return sum, fees, taxedSums{}
 	}
@@ -197,26 +212,28 @@ func (s *state) worthOfLines(o *orderRecord, v *orderValue, tickets ticketSet, o
 func (s *state) sumLines(o *orderRecord, q *eventspec.Quote, tickets ticketSet, orderFee bool) (
 	sum lineSum, fees taxedSums,
 ) {
-	add := func(line eventspec.Line, addOn bool) {
-		amounts := q.AmountsOf(line)
-		feeRate := q.Rates.Group(eventspec.TaxOnFees)
-		feeMinor := line.FeeMinor + q.Tax(line.FeeTaxMinor).TaxMinor
-		fee := taxedSum{feeMinor, line.FeeTaxMinor, feeMinor, line.FeeTaxMinor}
-		price := &sum.taxed[q.Rates.Group(eventspec.TaxClassOf(addOn))]
-		*price = price.plus(taxedSum{Minor: amounts.Total() - fee.Minor, TaxMinor: line.TaxMinor - fee.TaxMinor})
-		sum.Amounts = sum.Plus(amounts)
-		fees[feeRate] = fees[feeRate].plus(fee)
-	}
 	for index, t := range s.ticketsOf(o) {
 		if tickets.has(index) {
-			add(t.Line, t.AddOn)
+			addLine(&sum, &fees, q, t.Line, t.AddOn)
 		}
 	}
 	if orderFee {
-		add(q.OrderFee(), false)
+		addLine(&sum, &fees, q, q.OrderFee(), false)
 	}
 	sum.taxed = sum.taxed.plus(fees)
 	return sum, fees
+}
+
+// addLine adds a line to a sum, whose taxed does not get the fees yet.
+func addLine(sum *lineSum, fees *taxedSums, q *eventspec.Quote, line eventspec.Line, addOn bool) {
+	amounts := q.AmountsOf(line)
+	feeRate := q.Rates.Group(eventspec.TaxOnFees)
+	feeMinor := line.FeeMinor + q.Tax(line.FeeTaxMinor).TaxMinor
+	fee := taxedSum{feeMinor, line.FeeTaxMinor, feeMinor, line.FeeTaxMinor}
+	price := &sum.taxed[q.Rates.Group(eventspec.TaxClassOf(addOn))]
+	*price = price.plus(taxedSum{Minor: amounts.Total() - fee.Minor, TaxMinor: line.TaxMinor - fee.TaxMinor})
+	sum.Amounts = sum.Plus(amounts)
+	fees[feeRate] = fees[feeRate].plus(fee)
 }
 
 // credit returns the money that went back without a ticket, and is not yet offset against a refunded ticket.
@@ -252,6 +269,7 @@ func (s *state) newEntry(order orderSlot, kind holdfast.LedgerEntryKind, minor i
 		Tickets: before.open.differing(after.open), OrderFee: before.orderFee != after.orderFee,
 		Kept: after.kept.minus(before.kept), Credit: before.credit().minus(after.credit()),
 		RefundedFees: before.refundedFees.minus(after.refundedFees), DonationMinor: after.donation - before.donation,
+		Shares: s.changeOfShares(s.orders.At(order), before, after),
 	}
 	s.roundTax(s.orders.At(order), &entry)
 	return entry
@@ -300,7 +318,10 @@ func (s *state) sumsOf(o *orderRecord, q *eventspec.Quote, entry *entryRecord) t
 	for c, minor := range entry.Rounding {
 		sums[c].TaxMinor += int64(minor)
 	}
-	for c, sum := range sums.plus(entry.Kept).plus(entry.Credit).plus(entry.RefundedFees) {
+	if entry.hasSums() {
+		sums = sums.plus(entry.Kept).plus(entry.Credit).plus(entry.RefundedFees).plus(entry.Shares)
+	}
+	for c, sum := range sums {
 		sums[c] = taxedSum{Minor: sum.Minor, TaxMinor: sum.TaxMinor}
 	}
 	return sums
@@ -420,6 +441,12 @@ func (s *state) eachEntryPart(o *orderRecord, q *eventspec.Quote, entry *entryRe
 	}
 	for c, fees := range entry.RefundedFees {
 		add(holdfast.PartRefundedFees, q.Rates[c], fees.fees(q))
+	}
+	for c, share := range entry.Shares {
+		if share != (taxedSum{}) {
+			visit(holdfast.LedgerPart{Kind: holdfast.PartGameShare, Amounts: share.price(q).Plus(share.fees(q)), TaxBps: q.Rates[c],
+				FeeTaxMinor: share.FeeTaxMinor})
+		}
 	}
 	creditKind := holdfast.PartCredit
 	if entry.Kind == holdfast.LedgerChargeback || entry.Kind == holdfast.LedgerChargebackReversed {

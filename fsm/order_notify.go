@@ -85,6 +85,9 @@ var (
 	changeReplaces     = listed(holdfast.HistoryReplaces, holdfast.NotificationExchanged, emailsAll)
 	changeAddOnsBought = listed(holdfast.HistoryAddOnsBought, holdfast.NotificationAddOnsBought, itemized)
 
+	changeGameDetached  = listed(holdfast.HistoryGameDetached, holdfast.NotificationGameDetached, emailsBuyer|itemized)
+	changeGameCancelled = listed(holdfast.HistoryGameCancelled, holdfast.NotificationGameCancelled, itemized) // see emailAboutGame
+
 	// What the seller of an imported ticket has done, who has told its holder.
 	changeMoved      = listed(holdfast.HistoryMoved, holdfast.NotificationReseated, itemized)
 	changeReinstated = listed(holdfast.HistoryReinstated, holdfast.NotificationDetailsChanged, 0)

@@ -60,7 +60,7 @@ func (m *Machine) nextOrderSlot() orderSlot { return m.state.orders.Last() + 1 }
 
 // startOrderSweep begins a pass over the event's orders before the slot end. It replaces a pass with the same reason.
 func (m *Machine) startOrderSweep(e *event, reason holdfast.NotificationReason, end orderSlot) {
-	if len(e.orders) > 0 {
+	if m.state.hasHolders(e) {
 		e.orderSweeps[slices.Index(sweepReasons[:], reason)] = orderSweep{1, end}
 		m.orderSweepRunning = true
 	}
@@ -70,11 +70,19 @@ func (m *Machine) startOrderSweep(e *event, reason holdfast.NotificationReason, 
 // This work pauses while the event has too many due effects in the outbox. It never pauses for an event without a
 // payment provider, because there may be no worker that executes such an event's effects.
 func (m *Machine) orderSweepMayContinue(e *event) bool {
-	backlog := e.dueEffectCount
-	if e.orderSweeps.refunding() { // refunds must not wait for a slow email server
-		backlog -= e.dueEmailCount
+	if !e.orderSweeps.running() {
+		return false
 	}
-	return e.orderSweeps.running() && (backlog < m.state.limits.OrderSweepBacklogMax || !e.paymentRules.Enabled())
+	backlog := e.dueEffectCount
+	emails := e.dueEmailCount
+	for _, link := range e.seasons { // a game's sweep adds effects to them too
+		backlog += m.state.events[link.season].dueEffectCount
+		emails += m.state.events[link.season].dueEmailCount
+	}
+	if e.orderSweeps.refunding() { // refunds must not wait for a slow email server
+		backlog -= emails
+	}
+	return backlog < m.state.limits.OrderSweepBacklogMax || !e.paymentRules.Enabled()
 }
 
 // A dateSweep is a running sweep with its date and its reason.
@@ -168,7 +176,9 @@ func (m *Machine) sweepPurchase(group []dateSweep, first orderSlot) (changes int
 	for _, order := range s.ordersOfPurchase(o) {
 		date := s.eventOf(s.orders.At(order))
 		for _, a := range group {
-			if a.date == date && order < a.end && m.notifyOrRefund(date, order, a.reason) {
+			switch {
+			case order >= a.end:
+			case a.date == date && m.notifyOrRefund(date, order, a.reason), a.date != date && m.sweepSeasonOrder(a.date, order, a.reason):
 				changes++
 			}
 		}
@@ -194,7 +204,7 @@ func (m *Machine) notifyOrRefund(e *event, order orderSlot, reason holdfast.Noti
 	case reason == holdfast.NotificationBanned:
 		return m.cancelIfBanned(e, order)
 	case reason == holdfast.NotificationMessage:
-		m.emailMessage(e, order)
+		m.emailMessage(e, order, everyTicket)
 		return true
 	case reason != holdfast.NotificationEventCancelled:
 		m.record(order, changeOfEvent(reason).of(noTickets, 0))
@@ -213,7 +223,8 @@ func (m *Machine) notifyOrRefund(e *event, order orderSlot, reason holdfast.Noti
 func (sv *StateView) Affected(id holdfast.EventID, allDates bool) (a holdfast.Affected) {
 	s := &sv.state
 	var orders []orderSlot
-	for _, date := range s.datesToCancel(sv.event(id), allDates) {
+	dates := s.datesToCancel(sv.event(id), allDates)
+	for _, date := range dates {
 		a.Dates = append(a.Dates, date.id)
 		for slot := range s.ordersOf(date) {
 			orders = append(orders, slot)
@@ -245,6 +256,7 @@ func (sv *StateView) Affected(id holdfast.EventID, allDates bool) (a holdfast.Af
 	donatedOnline, donatedToStaff := s.donationsToReturn(orders, &refunds)
 	a.RefundMinor += donatedOnline
 	a.ManualMinor += donatedToStaff
+	s.addSeasonTicketsToAffected(&a, dates, holders, buyers)
 	a.Emails = int64(len(buyers))
 	a.Holders = int64(len(holders))
 	return a

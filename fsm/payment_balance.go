@@ -118,13 +118,10 @@ func (m *Machine) sendRefunds(refunds []refundRecord) {
 	}
 }
 
-// exchangedOf returns what has gone from an order to those that replace its tickets.
+// exchangedOf returns what has gone from an order to those that replace its tickets, or single games of them.
 func (s *state) exchangedOf(details *orderDetails) (minor int64) {
-	if details.Exchanged.isEmpty() {
-		return 0
-	}
-	for _, entry := range s.entriesOf(details) {
-		if entry.Kind == holdfast.LedgerExchange {
+	for slot := details.NewestEntry; slot != 0; slot = s.entries.At(slot).Older {
+		if entry := s.entries.At(slot); entry.Kind == holdfast.LedgerExchange {
 			minor += entry.AmountMinor
 		}
 	}

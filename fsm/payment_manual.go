@@ -200,7 +200,8 @@ func (m *Machine) correctPayment(c *command.CorrectPayment) holdfast.Outcome {
 // can have left. original is its number before any correction.
 func (s *state) canTakeBack(o *orderRecord, details *orderDetails, p *orderPayment, original uint16) bool {
 	paysInvoice := s.isInvoiced(details) && p.AmountMinor > p.SurplusMinor
-	if !paysInvoice && p.SurplusMinor == 0 || paysInvoice && !details.Exchanged.isEmpty() {
+	hasPassedMoneyOn := !details.Exchanged.isEmpty() || s.hasDetachedGames(o)
+	if !paysInvoice && p.SurplusMinor == 0 || paysInvoice && hasPassedMoneyOn {
 		return false
 	}
 	return !slices.ContainsFunc(s.refundsOf(o), func(r refundRecord) bool {

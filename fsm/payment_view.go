@@ -243,6 +243,7 @@ func (s *state) effectView(slot effectSlot) holdfast.Effect {
 	}
 	v.Tickets = x.Tickets.numbers()
 	v.Also = s.topicViews(x)
+	v.Game = s.gameVersion(x.Game)
 	v.Hold = cmp.Or(x.Subject.offer(), x.Subject.unsoldHold(), x.Subject.right())
 	v.Transfer = x.Subject.transfer()
 	v.BallotEntry = x.Subject.ballotEntry()
@@ -413,25 +414,42 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 		s.addProgress(&p, o)
 	}
 	for _, x := range s.effectsOf(e) {
-		switch {
-		case x.Kind != holdfast.EffectReceipt:
-		case x.State == holdfast.EffectDeadLettered:
-			p.EmailsFailed++
-		default:
-			p.EmailsPending++
-		}
+		addEmailToProgress(&p, x)
 	}
+	s.addSeasonTicketsToProgress(&p, e)
 	return p
+}
+
+// addEmailToProgress ignores an effect that is no email.
+func addEmailToProgress(p *holdfast.RefundProgress, x *effectRecord) {
+	switch {
+	case x.Kind != holdfast.EffectReceipt:
+	case x.State == holdfast.EffectDeadLettered:
+		p.EmailsFailed++
+	default:
+		p.EmailsPending++
+	}
 }
 
 // addProgress counts one order by the state of its refunds.
 func (s *state) addProgress(p *holdfast.RefundProgress, o *orderRecord) {
+	hasTickets := !s.openTickets(o).isEmpty()
+	switch isUnderWay, isPaid := addRefundsToProgress(p, s.refundViews(o)); {
+	case isUnderWay:
+	case hasTickets && !s.refundsOnline(o):
+		p.PaidElsewhere++
+	case !hasTickets && (isPaid || o.Payment != 0 && o.State == holdfast.OrderRefunded):
+		p.Refunded++
+	}
+}
+
+// addRefundsToProgress adds the money of one order's refunds, and counts the order if some of that is under way.
+func addRefundsToProgress(p *holdfast.RefundProgress, refunds []holdfast.Refund) (isUnderWay, isPaid bool) {
 	var minor [holdfast.RefundIsVoid + 1]int64
-	for _, r := range s.refundViews(o) {
+	for _, r := range refunds {
 		minor[r.State] += r.AmountMinor
 	}
 	p.RefundedMinor += minor[holdfast.RefundIsPaid]
-	hasTickets := !s.openTickets(o).isEmpty()
 	switch {
 	case minor[holdfast.RefundIsOnHold] > 0:
 		p.Disputed++
@@ -441,11 +459,12 @@ func (s *state) addProgress(p *holdfast.RefundProgress, o *orderRecord) {
 		p.RefundsPending++
 	case minor[holdfast.RefundIsAtBank] > 0:
 		p.RefundsAtBank++
-	case minor[holdfast.RefundIsDue] > 0, hasTickets && !s.refundsOnline(o):
+	case minor[holdfast.RefundIsDue] > 0:
 		p.PaidElsewhere++
-	case !hasTickets && (minor[holdfast.RefundIsPaid] > 0 || o.Payment != 0 && o.State == holdfast.OrderRefunded):
-		p.Refunded++
+	default:
+		return false, minor[holdfast.RefundIsPaid] > 0
 	}
+	return true, false
 }
 
 // isPendingAtBank reports whether the provider has accepted a refund that the bank has not completed.

@@ -118,7 +118,9 @@ func (s *state) ticketsInPurchase(p *purchaseRecord, except orderSlot) (tickets 
 	}
 	count(p.First)
 	for c := range s.changes.Backward(p.Changes) {
-		count(c.Order)
+		if c.SeasonTicket == 0 { // a detached game is no further ticket
+			count(c.Order)
+		}
 	}
 	return tickets
 }

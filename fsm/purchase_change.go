@@ -14,6 +14,8 @@ type changeRecord struct {
 	Tickets ticketSet // those of Origin that Order replaces; none if it only adds add-ons
 	Order   orderSlot
 	Origin  orderSlot // an earlier order of the purchase
+	// SeasonTicket is set, and Tickets is not, if Order is one game of that ticket of Origin: see season_detach.go.
+	SeasonTicket holdfast.TicketNumber
 
 	// What staff have granted for Order, in this change or before it. The next exchange keeps it.
 	StaffDiscountMinor int64 // without a waived difference
@@ -122,7 +124,7 @@ func (m *Machine) endChange(hold holdfast.HoldID) {
 // joinPurchase lists the new order of a change in its purchase, and gives it the money of the old tickets.
 func (m *Machine) joinPurchase(order orderSlot, plan *changePlan) {
 	p := m.editPurchase(order)
-	m.state.changes.Append(&p.Changes, changeRecord{Tickets: plan.tickets, Order: order, Origin: plan.order,
+	m.state.changes.Append(&p.Changes, changeRecord{Tickets: plan.tickets, Order: order, Origin: plan.order, SeasonTicket: plan.seasonTicket,
 		StaffDiscountMinor: plan.staffDiscountMinor, GoodwillMinor: plan.goodwillMinor, WithoutFees: plan.discount.WithoutFees})
 	isFeeKept := plan.old.kept > 0 && plan.quote.TotalMinor == 0 // a free ticket, for which nothing was refunded
 	if m.state.passesOrderFee(plan.order, &plan.old) && !isFeeKept {

@@ -90,6 +90,7 @@ var machineAnswers = query.Table(
 		return o, found(ok && o.Event.ID == c.Event, "order", q.Order)
 	}),
 	query.Answer(query.Purchase, answerPurchase),
+	query.Answer(query.TicketGames, answerTicketGames),
 	query.Answer(query.OrderByCode, func(m *Machine, c *query.Call, q query.OrderCodeRequest) (holdfast.Order, error) {
 		o, ok := m.OrderByCode(c.Event, q.Code)
 		return o, found(ok, "order", q.Code)
@@ -328,6 +329,9 @@ var viewAnswers = query.Table(
 	query.Answer(query.VoucherTotals, answerVoucherTotals),
 	query.Answer(query.Statement, func(sv *StateView, c *query.Call, _ query.None) (view.Statement, error) {
 		return sv.statement(c.Event, c.Pause), nil
+	}),
+	query.Answer(query.SeasonRevenue, func(sv *StateView, c *query.Call, _ query.None) (view.SeasonRevenue, error) {
+		return sv.SeasonRevenue(c.Event, c.Pause), nil
 	}),
 	query.Answer(query.Affected, func(sv *StateView, c *query.Call, q query.AffectedRequest) (holdfast.Affected, error) {
 		return sv.Affected(c.Event, q.AllDates), nil

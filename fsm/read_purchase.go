@@ -76,7 +76,9 @@ func (s *state) addToBreakdown(b *holdfast.Breakdown, o *orderRecord, view *hold
 	value := s.valueOf(o)
 	tickets, _ := s.sumLines(o, &value.quote, value.open, false)
 	b.RefundedFeesMinor -= value.refundedFees.minor()
-	b.OrderFeeMinor += value.lines.Total() + value.refundedFees.minor() - tickets.Total()
+	left, _ := s.sumLeft(o, &value, value.open)
+	b.GamesMinor -= left.Total()
+	b.OrderFeeMinor += value.lines.Total() + value.refundedFees.minor() + left.Total() - tickets.Total()
 
 	kept := value.kept.total()
 	b.KeptMinor += kept.Minor

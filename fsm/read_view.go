@@ -259,6 +259,9 @@ func (s *state) orderView(slot orderSlot) holdfast.Order {
 	v.Status = s.statusOf(o, &details, &v.Balance)
 	v.InvoiceOpen = s.isInvoiced(&details) && v.Balance.DueMinor > 0
 	s.addActionsToView(slot, &details, &v)
+	if o.Kind == holdfast.SoldByExchange {
+		s.addSeasonTicketToView(o, &v)
+	}
 	v.ReturnUntil = holdfast.WallTime(s.returnUntilMs(e, slot))
 	if o.Payment != 0 {
 		v.Ledger = s.ledgerOf(s.payments.At(o.Payment))

@@ -63,7 +63,11 @@ func (s *state) planRefund(ending refundLines, amount int64, keepFees bool) refu
 
 	var kept taxedSums
 	plan.owed = max(amount, 0)
+	played := s.keptOfSeasonTickets(o, &before, ending.tickets, fees, keepFees)
 	switch used := min(s.usedOfVouchers(o, ending.tickets), value); {
+	case played.minor() > 0 && amount == 0:
+		kept = played.part(min(played.minor(), value), &before.quote, feesFirst)
+		plan.owed = value - kept.minor()
 	case used > 0 && amount == 0:
 		kept = lines.taxed.part(used, &before.quote, feesFirst)
 		plan.owed = value - used
@@ -123,6 +127,7 @@ func (m *Machine) applyRefund(plan *refundPlan, returnSeats bool) {
 		m.emailHolders(plan.order, holdfast.NotificationRefunded, plan.tickets)
 	}
 	m.editDetails(plan.order).Refunded.add(plan.tickets)
+	m.notePlayedGames(plan.order, plan.tickets)
 	for i := range plan.refunds {
 		plan.refunds[i].Entry = m.state.detailsOf(m.state.orders.At(plan.order)).EntryCount
 	}

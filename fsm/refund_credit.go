@@ -39,6 +39,8 @@ func (s *state) choiceEndMs(refunds []refundRecord) (untilMs int64) {
 	for _, r := range refunds {
 		if r.Order != 0 && !r.Tickets.isEmpty() {
 			untilMs = max(untilMs, s.dateOf(r.Order).Life.CreditChoiceUntilMs)
+		} else if game := s.gameRefundedBy(&r); game != nil {
+			untilMs = max(untilMs, game.Life.CreditChoiceUntilMs)
 		}
 	}
 	return untilMs

@@ -167,13 +167,21 @@ func (f *refundForecast) sums(s *state) (owedMinor, onlineMinor, manualMinor int
 	for _, first := range f.purchases {
 		plans := s.planInFull(s.orders.At(first), f.tickets)
 		owedMinor += plans.owed()
-		for _, r := range plans.payOut(s, payoutChoice{}) {
-			if r.waitsForStaff() {
-				manualMinor += r.AmountMinor
-			} else {
-				onlineMinor += r.AmountMinor
-			}
-		}
+		online, manual := plans.forecastPayouts(s)
+		onlineMinor += online
+		manualMinor += manual
 	}
 	return owedMinor, onlineMinor, manualMinor
+}
+
+// forecastPayouts returns what the provider would send of a refund that the shard makes by itself, and what staff would pay out.
+func (plans refundPlans) forecastPayouts(s *state) (onlineMinor, manualMinor int64) {
+	for _, r := range plans.payOut(s, payoutChoice{}) {
+		if r.waitsForStaff() {
+			manualMinor += r.AmountMinor
+		} else {
+			onlineMinor += r.AmountMinor
+		}
+	}
+	return onlineMinor, manualMinor
 }

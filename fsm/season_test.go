@@ -368,12 +368,7 @@ func TestAnImportLeavesSeasonsAndGamesTheirSeats(t *testing.T) {
 func TestADetachedGameKeepsItsSeatApart(t *testing.T) {
 	c := newClub(t)
 	o := c.buy(theEvent, wantSeats(1, 0, 1))
-	order := c.m.state.holds.At(c.m.findHold(o.ID.Hold())).Order
-	game := c.m.event(gameNo(1))
-	link := game.seasons[0]
-	equal(t, "can detach", c.m.canDetach(order, 1, link), true)
-	equal(t, "unit", c.m.detachGame(order, 1, link), 1)
-	equal(t, "can detach again", c.m.canDetach(order, 1, link), false)
+	c.must(holdfast.OK, c.game(o.ID, 2, 1, holdfast.RefundGame))
 	c.buy(gameNo(1), wantSeats(2, 1))
 	c.must(holdfast.SeatTaken, &command.ReseatOrder{Order: o.ID, From: []holdfast.SeatIndex{0, 1}, To: []holdfast.SeatIndex{1, 0}})
 	c.must(holdfast.OK, &command.ReseatOrder{Order: o.ID, From: []holdfast.SeatIndex{1}, To: []holdfast.SeatIndex{2}})

@@ -30,6 +30,8 @@ type seasonTicket struct {
 	Order    uint32 // position in the season's orders, which is the same on every shard
 	Terms    uint32 // 0 for an add-on, and in an order that has never had its seats
 	Detached holdfast.GameSet
+	// Refunded has the cancelled games whose shares have gone back. Played has those that had begun when the ticket was refunded.
+	Refunded, Played holdfast.GameSet
 }
 
 func (t seasonTerms) equal(other seasonTerms) bool {
@@ -141,6 +143,7 @@ func (m *Machine) addSeasonTickets(e *event, order orderSlot) {
 			r.units.Edit(uint32(t.Seat)).Ticket = number + 1
 		}
 	}
+	m.sweepCancelledGamesFor(e, order)
 }
 
 // moveSeasonTickets marks the games for those tickets of an order that have just got other seats. They keep their terms.

@@ -156,6 +156,9 @@ func (s *state) entryFields(x *entryRecord, c *wire.Codec) {
 	wire.Array(c, 11, x.Rounding[:], wire.Int)
 	s.issuedFields(c, 12, 13, &x.Issued)
 	wire.Int(c, 16, &x.DonationMinor)
+	taxedSumsField(c, 17, &x.Shares)
+	wire.Uint(c, 18, &x.Game)
+	wire.Int(c, 19, &x.GameStartsMs)
 	if x.Kind < holdfast.LedgerSale || x.Kind > holdfast.LedgerChargebackReversed {
 		c.Fail("a ledger entry of the unknown kind %d", x.Kind)
 	}

@@ -88,6 +88,7 @@ func (x *changeRecord) fields(c *wire.Codec) {
 	wire.Int(c, 4, &x.StaffDiscountMinor)
 	c.Bool(5, &x.WithoutFees)
 	wire.Int(c, 6, &x.GoodwillMinor)
+	wire.Uint(c, 12, &x.SeasonTicket)
 }
 
 func (x *creditRecord) fields(c *wire.Codec) {

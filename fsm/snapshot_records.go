@@ -144,6 +144,7 @@ func (s *state) effectFields(x *effectRecord, c *wire.Codec) {
 	}
 	container.ChainField(c, 18, &s.emailTopics, &x.Also, (*topicRecord).fields)
 	c.Bool(19, &x.Undecided)
+	wire.Uint(c, 22, &x.Game)
 }
 
 func (p *promoRecord) fields(c *wire.Codec) {

@@ -49,6 +49,10 @@ func (t *seasonTicket) fields(c *wire.Codec) {
 	wire.Uint(c, 2, &t.Terms)
 	wire.Uint(c, 3, &t.Detached[0])
 	wire.Uint(c, 4, &t.Detached[1])
+	wire.Uint(c, 5, &t.Refunded[0])
+	wire.Uint(c, 6, &t.Refunded[1])
+	wire.Uint(c, 7, &t.Played[0])
+	wire.Uint(c, 8, &t.Played[1])
 }
 
 // validateSeasons checks the references of seasons. The orders must be valid.

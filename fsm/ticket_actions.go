@@ -9,11 +9,16 @@ import (
 
 // This file says what can be done to each ticket, so that no page has to guess. The commands apply the same predicates.
 
-// mayResell reports whether the event and the order's money allow a ticket to be returned for resale.
+// takesReturns reports whether the event's tickets can be returned for resale at a time of the wall clock.
+func (e *event) takesReturns(wallMs int64) bool {
+	return e.spec.ResaleRules().IsOpen(e.spec, wallMs) && e.saleState != holdfast.SaleClosed
+}
+
+// mayResell reports whether the event and the order's money allow a ticket to be returned for resale. One game of a season ticket
+// can be returned by anyone who holds it, however it was paid: its seat would otherwise stay empty.
 func (s *state) mayResell(o *orderRecord, details *orderDetails, index int, t *ticketRecord) bool {
-	e := s.eventOf(o)
-	return e.spec.ResaleRules().IsOpen(e.spec, s.wallMs) && e.saleState != holdfast.SaleClosed &&
-		int(t.Returns) < s.limits.ReturnsPerTicketMax && !s.transferred(details).has(index) && s.refundsOnline(o)
+	return s.eventOf(o).takesReturns(s.wallMs) && int(t.Returns) < s.limits.ReturnsPerTicketMax &&
+		(!s.transferred(details).has(index) && s.refundsOnline(o) || s.isDetached(o))
 }
 
 // returnableTickets returns the tickets that the buyer can return now because of a postponement.

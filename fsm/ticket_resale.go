@@ -37,10 +37,10 @@ func (m *Machine) returnTicket(c *command.ReturnTicket) holdfast.Outcome {
 	m.editDetails(t.order).ForResale.add(ticketAt(t.index))
 	ticket := m.state.tickets.Edit(t.slot)
 	ticket.Returns++
-	ticket.WantsCredit = c.AsCredit
+	ticket.WantsCredit = c.AsCredit && m.state.friendWith(&t) == nil
 	m.resales[resaleSeat{t.e.index, ticket.Seat}] = t.order
 	t.e.units.SetReturned(ticket.Seat, true)
-	m.record(t.order, changeReturned.of(ticketAt(t.index), 0))
+	m.recordForHolder(&t, changeReturned)
 	return holdfast.OK
 }
 
@@ -71,26 +71,29 @@ func (m *Machine) checkReturn(c *command.ReturnTicket) (namedTicket, holdfast.Ou
 
 // canBeSoldAgain reports whether a buyer without a code could get the seat of a ticket.
 func (m *Machine) canBeSoldAgain(t *namedTicket) bool {
-	units := &t.e.units
-	seat := m.state.tickets.At(t.slot).Seat
+	hasReturnedSpace := false
+	for index, other := range m.state.ticketsOf(m.state.orders.At(t.order)) {
+		hasReturnedSpace = hasReturnedSpace || t.details.ForResale.has(index) && t.e.units.Access(other.Seat) == eventspec.WheelchairSpace
+	}
+	return m.canSellSeatAgain(t.e, m.state.tickets.At(t.slot).Seat, hasReturnedSpace)
+}
+
+// canSellSeatAgain is canBeSoldAgain for a seat of e. hasReturnedSpace says that its order has returned a wheelchair space.
+func (m *Machine) canSellSeatAgain(e *event, seat holdfast.SeatIndex, hasReturnedSpace bool) bool {
+	units := &e.units
 	allocation := units.SpecAllocation(seat)
 	if units.IsAddOn(seat) { // it is sold with any ticket
 		allocation = holdfast.Public
 	}
 	// An earlier return of the seat is still open if its guest had entered: see refundResales.
-	if m.resales[resaleSeat{t.e.index, seat}] != 0 || !t.e.spec.SellsToEveryone(allocation, m.state.wallMs) || units.IsInBox(seat) {
+	if m.resales[resaleSeat{e.index, seat}] != 0 || !e.spec.SellsToEveryone(allocation, m.state.wallMs) || units.IsInBox(seat) {
 		return false
 	}
-	if units.Access(seat) != eventspec.CompanionSeat || t.e.spec.Accessible.Allocation == holdfast.Public {
+	if units.Access(seat) != eventspec.CompanionSeat || e.spec.Accessible.Allocation == holdfast.Public {
 		return true
 	}
 	// A companion's seat is sold only with a wheelchair space, so that must be returned first.
-	for index, other := range m.state.ticketsOf(m.state.orders.At(t.order)) {
-		if t.details.ForResale.has(index) && units.Access(other.Seat) == eventspec.WheelchairSpace {
-			return true
-		}
-	}
-	return units.IsReleased(seat)
+	return hasReturnedSpace || units.IsReleased(seat)
 }
 
 // withdrawReturn gives a returned ticket its seat again. The event's deadline does not apply, so that a ticket that
@@ -119,6 +122,9 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 	p.chosen = p.units
 	p.countsFor = m.state.holds.At(m.state.orders.At(t.order).Hold).Network
 	p.tickets = e.units.TicketsAmong(p.units)
+	if m.state.isDetached(m.state.orders.At(t.order)) { // no limit applies to a game of a season ticket
+		p.rules &= ruleBan
+	}
 	switch outcome := m.gate(e, p, allRules); {
 	case outcome == holdfast.MailboxOverLimit, outcome == holdfast.CardOverLimit: // their advice is for a checkout
 		return holdfast.BuyerOverLimit
@@ -155,7 +161,16 @@ func (m *Machine) takeBackReturn(t *namedTicket) {
 	if !ticket.AddOn {
 		m.state.buyers.Edit(buyer).Tickets++
 	}
-	m.record(t.order, changeReturnWithdrawn.of(ticketAt(t.index), 0))
+	m.recordForHolder(t, changeReturnWithdrawn)
+}
+
+// recordForHolder announces a change of one ticket whose email is for the person who holds it.
+func (m *Machine) recordForHolder(t *namedTicket, kind changeKind) {
+	if m.state.friendWith(t) != nil {
+		m.tellHolder(t, kind)
+		kind = kind.withoutEmail()
+	}
+	m.record(t.order, kind.of(ticketAt(t.index), 0))
 }
 
 // endResales forgets that these tickets wait for a buyer.

@@ -29,6 +29,8 @@ type Announcement struct {
 	// For a change: the orders with an address; friends who hold tickets get an email too. For an email to the holders: the
 	// people who get it.
 	Emails int64 `json:"emails"`
+	// The season tickets that cover the date. The other figures include their orders, holders and shares.
+	SeasonTickets int64 `json:"season_tickets,omitempty"`
 	// For a cancellation of all dates: their names.
 	Dates []string `json:"dates,omitempty"`
 	// For a cancellation: what the payment provider would refund, and what you would have to return yourself.

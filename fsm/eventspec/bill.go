@@ -224,6 +224,13 @@ func (q *Quote) AmountsOf(l Line) holdfast.Amounts {
 	return a
 }
 
+// OfLine returns the totals of an order whose only ticket has these amounts, without a discount, and the tax rates of q.
+func (q *Quote) OfLine(l Line) Quote {
+	a := q.AmountsOf(l)
+	return Quote{SeatsMinor: l.PriceMinor, FeeMinor: l.FeeMinor, SeatFeesMinor: l.FeeMinor, TaxMinor: a.TaxMinor,
+		TaxIncludedMinor: a.TaxIncludedMinor, TotalMinor: a.Total(), Rates: q.Rates}
+}
+
 // Tax returns amounts that have only this tax: included if the order's tax is, and otherwise on top.
 func (q *Quote) Tax(minor int64) holdfast.Amounts {
 	if q.TaxIncludedMinor != 0 {
@@ -241,6 +248,19 @@ func Spread(amount int64, weights [TaxClasses]int64) (parts [TaxClasses]int64) {
 	}
 	for c, weight := range weights {
 		parts[c] = s.next(weight)
+	}
+	return parts
+}
+
+// SpreadOver is Spread for any number of weights.
+func SpreadOver(amount int64, weights []int64) []int64 {
+	s := spreader{amount: amount}
+	for _, weight := range weights {
+		s.whole += weight
+	}
+	parts := make([]int64, len(weights))
+	for i, weight := range weights {
+		parts[i] = s.next(weight)
 	}
 	return parts
 }

@@ -18,6 +18,8 @@ type Effect struct {
 	// was sent again: it is about the whole order.
 	Tickets []TicketNumber `cbor:",omitzero"`
 	Refund  uint16         `cbor:",omitzero"` // the number of the refund that a message is about, or 0
+	// Game is set if an email to the holder of a season ticket is about one of its games.
+	Game GameVersion `cbor:",omitzero"`
 	// Also has what else the same action tells the recipient of an email, about any order of the purchase.
 	Also []EmailTopic `cbor:",omitempty"`
 	// Transfer is set if an email goes to the friend of this transfer, and not to the buyer.
@@ -66,6 +68,7 @@ type EmailTopic struct {
 	Tickets     []TicketNumber `cbor:",omitempty"`
 	AmountMinor int64          `cbor:",omitzero"`
 	Refund      uint16         `cbor:",omitzero"`
+	Game        GameVersion    `cbor:",omitzero"`
 }
 
 // DeadLettered reports whether workers have given up on the effect.

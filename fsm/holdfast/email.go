@@ -17,7 +17,7 @@ func (t NotificationReason) EmailPriority() EmailPriority {
 	case NotificationOffered, NotificationBallotOffer:
 		return EmailOffer
 	case NotificationMessage, NotificationPostponed, NotificationVenueChanged, NotificationEventChanged,
-		NotificationEventCancelled, NotificationBanned, NotificationBanLifted, NotificationRefunded,
+		NotificationEventCancelled, NotificationGameCancelled, NotificationBanned, NotificationBanLifted, NotificationRefunded,
 		NotificationBallotLost, NotificationBallotReminder, NotificationWaitlistMessage, NotificationWaitlistCancelled,
 		NotificationFirstRight, NotificationFirstRightReminder:
 		return EmailBulk

@@ -53,7 +53,7 @@ func (e LedgerEntry) RefundsOnlyFees() bool {
 	var feesMinor int64
 	for _, part := range e.Parts {
 		switch part.Kind {
-		case PartTicket, PartDonation:
+		case PartTicket, PartDonation, PartGameShare:
 			return false
 		case PartOrderFee, PartRefundedFees:
 			feesMinor -= part.Amounts.Total()
@@ -69,7 +69,8 @@ type LedgerPart struct {
 	Ticket  TicketNumber `cbor:",omitzero"` // set only for PartTicket
 	Amounts Amounts
 	TaxBps  uint16 `cbor:",omitzero"` // the tax rate, in basis points, of all but a ticket's fees
-	// The rate of a ticket's fees, and their part of its tax. PartCredit and PartChargeback have the latter too.
+	// The rate of a ticket's fees, and their part of its tax. PartCredit, PartChargeback and PartGameShare have
+	// the latter too.
 	FeeTaxBps   uint16 `cbor:",omitzero"`
 	FeeTaxMinor int64  `cbor:",omitzero"`
 }
@@ -151,10 +152,13 @@ const (
 	PartRefundedFees LedgerPartKind = 8
 	// PartDonation is a gift of money, or its return. Only its PriceMinor is set.
 	PartDonation LedgerPartKind = 9
+	// PartGameShare is the share of a game that has left season tickets which stay valid: it is cancelled or detached. A positive
+	// one offsets that against a season ticket that ends now.
+	PartGameShare LedgerPartKind = 10
 )
 
 var ledgerPartKindNames = []string{"", "ticket", "order_fee", "kept_fees", "credit", "rounding", "kept_price",
-	"chargeback", "refunded_fees", "donation"}
+	"chargeback", "refunded_fees", "donation", "game_share"}
 
 func (k LedgerPartKind) String() string {
 	return enumName(ledgerPartKindNames, "ledger_part_kind_", uint8(k))

@@ -35,6 +35,8 @@ type Order struct {
 	// ExternalCodes has every external code that its tickets have had, by ticket number.
 	ExternalCodes map[TicketNumber][]ExternalCode `cbor:",omitempty" json:"-"`
 
+	// SeasonTicket is set if the order's ticket is one game of that season ticket: see TicketGame.
+	SeasonTicket TicketID `cbor:",omitzero"`
 	// Links leads to all other orders that changes have linked to this one, oldest first, and then to its pending change.
 	Links []OrderLink `cbor:",omitempty"`
 

@@ -356,6 +356,10 @@ const (
 	ReturnTooEarly Outcome = 208
 	// ReturnUnsellable: the public could not buy the ticket's seat, so its buyer would wait for a refund in vain.
 	ReturnUnsellable Outcome = 209
+	// GameNotCovered: the season ticket is not for this game, or the game is cancelled or over.
+	GameNotCovered Outcome = 164
+	// SeasonTicketUnpaid: the season ticket's payment is not captured, or its invoice is open, so no share can leave its order.
+	SeasonTicketUnpaid Outcome = 165
 	// ChangeNotAllowed: the order cannot change in this way. A friend holds one of the tickets, the new tickets are not as
 	// many, the dates differ in their currency, or the order has had too many changes. For a buyer: the event does not allow
 	// it now, or the difference could not be paid or refunded online.
@@ -433,7 +437,8 @@ func Outcomes() []Outcome {
 		RefundTooLarge, LedgerFull, RefundOwed, AddresseesFull, NotesFull, NoteUnknown, BuyerStillNeeded, NoFeesToRefund, VoucherRefundIsWhole,
 		VoucherReserved, VoucherShopStaysOpen, PaymentLinkLimit,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
-		TicketNotValid, TicketUsed, TransferAlreadyPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, ChangeNotAllowed,
+		TicketNotValid, TicketUsed, TransferAlreadyPending, TransferLimit, GameNotCovered, SeasonTicketUnpaid,
+		ReturnTooEarly, ReturnUnsellable, ChangeNotAllowed,
 		ReseatChangesDays, SeatTaken,
 	}
 }
@@ -616,7 +621,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"the seating plan has too many parts for this search; no seats were reserved: choose a section, or seats on the map"},
 	SearchDeferred: {"search_deferred",
 		"the shard is busy with other long searches for this organization; no seats were reserved: try again in a moment"},
-	WishUnmet: {"wish_unmet", "no available seats fit the wish; no seats were reserved: choose other seats"},
+	WishUnmet:  {"wish_unmet", "no available seats fit the wish; no seats were reserved: choose other seats"},
 	BoxIsWhole: {"box_is_whole", "this section is sold only whole; no seats were reserved: choose all of its seats"},
 	SeatOrphaned: {
 		"seat_orphaned",
@@ -801,6 +806,9 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"return_unsellable",
 		"this seat is not sold to the public, so it cannot be resold; the ticket stays valid: ask the organizer",
 	},
+	GameNotCovered: {"game_not_covered", "the season ticket is not for this game, or the game is cancelled or over; nothing was changed"},
+	SeasonTicketUnpaid: {"season_ticket_unpaid",
+		"the season ticket is not paid in full; nothing was changed: single games can be changed once it is"},
 	ReturnTooEarly: {
 		"return_too_early",
 		"the payment is not complete yet; the ticket stays valid: try again in a few minutes",

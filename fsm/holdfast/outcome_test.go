@@ -170,6 +170,8 @@ const pinnedOutcomes = `
 205 ticket_used
 206 transfer_pending
 207 transfer_limit
+164 game_not_covered
+165 season_ticket_unpaid
 208 return_too_early
 209 return_unsellable
 151 change_not_allowed

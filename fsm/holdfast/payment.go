@@ -287,6 +287,9 @@ const (
 	// Only the holders of first rights get the following. Effect.Hold is the ReservationID of one of their rights.
 	NotificationFirstRight         NotificationReason = 51
 	NotificationFirstRightReminder NotificationReason = 52
+
+	NotificationGameCancelled NotificationReason = 53 // a game of a season ticket does not take place; its share is being refunded
+	NotificationGameDetached  NotificationReason = 54 // a game of a season ticket has a ticket of its own; the new order gets the email
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
@@ -297,7 +300,7 @@ var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancel
 	"ballot_reminder", "banned", "invoice_part_paid", "payment_corrected", "add_ons_bought", "payment_returned",
 	"payment_reversed", "ban_lifted", "payment_link", "payment_link_cancelled", "waitlist_message", "waitlist_cancelled",
 	"bank_details_changed", "bank_transfer_reminder", "voucher_replaced", "voucher_expiring",
-	"first_right", "first_right_reminder"}
+	"first_right", "first_right_reminder", "game_cancelled", "game_detached"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))
@@ -319,6 +322,8 @@ type Affected struct {
 	// What a cancellation would refund through the payment provider, and what the organizer would have to return by
 	// hand. Both are in minor units of the event's currency.
 	RefundMinor, ManualMinor int64
+	// SeasonTickets counts those that cover one of the dates. The other fields include their orders, holders and shares.
+	SeasonTickets int64 `cbor:",omitzero"`
 }
 
 // RefundProgress describes the progress of the refunds and emails that follow an event's cancellation or postponement.

@@ -34,6 +34,8 @@ type Breakdown struct {
 	OrderFeeMinor int64 `cbor:",omitzero"`
 	DonationMinor int64 `cbor:",omitzero"`
 	KeptMinor     int64 `cbor:",omitzero"` // what the organizer has kept of tickets that have ended
+	// GamesMinor is negative: the shares of cancelled and detached games, which have left the season tickets among the items.
+	GamesMinor int64 `cbor:",omitzero"`
 	// These three are negative: money that has gone back to the buyer although the tickets stay.
 	RefundedFeesMinor int64 `cbor:",omitzero"`
 	RefundedMinor     int64 `cbor:",omitzero"`

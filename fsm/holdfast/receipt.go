@@ -68,6 +68,8 @@ type ReceiptLine struct {
 	// Name is a ticket's tier and price type, an add-on, or what the organizer calls the fees. It may be empty.
 	Name  string `cbor:",omitzero"`
 	Count int    `cbor:",omitzero"` // of tickets or add-ons
+	// GameStarts is set if the line is the share of one game of season tickets.
+	GameStarts time.Time `cbor:",omitzero"`
 	Taxed
 }
 

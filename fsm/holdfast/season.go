@@ -33,6 +33,9 @@ func (s GameSet) Minus(other GameSet) GameSet { return GameSet{s[0] &^ other[0],
 // And returns the games that are in both sets.
 func (s GameSet) And(other GameSet) GameSet { return GameSet{s[0] & other[0], s[1] & other[1]} }
 
+// Or returns the games that are in either set.
+func (s GameSet) Or(other GameSet) GameSet { return GameSet{s[0] | other[0], s[1] | other[1]} }
+
 // IsEmpty reports whether the set has no game.
 func (s GameSet) IsEmpty() bool { return s == GameSet{} }
 

@@ -27,6 +27,8 @@ type Statement struct {
 	Holds    []HoldLine `json:"holds,omitempty"`   // the allocations, without that of accessible seats
 	Imported Imported   `json:"imported,omitzero"` // no other amount includes its money
 
+	Season SeasonSums `json:"season,omitzero" cbor:",omitzero"`
+
 	// These count tickets, and no add-ons: Paid + Comps − Refunded − Exchanged + Imported.Tickets = Tickets.
 	Paid      int `json:"paid"`
 	Comps     int `json:"comps"` // tickets that cost nothing
@@ -201,6 +203,7 @@ func (s *Statement) Add(other *Statement) {
 	}
 	s.OpenInvoicesMinor += other.OpenInvoicesMinor
 	s.Imported.Add(other.Imported)
+	s.Season.add(other.Season)
 	s.Capacity += other.Capacity
 	s.Blocked += other.Blocked
 	s.Paid += other.Paid

@@ -229,7 +229,7 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 // path fills in the wildcards of a route pattern with the seat owner's ids. ok is false if an id is missing.
 func (o *seatOwner) path(pattern string) (method, path string, ok bool) {
 	method, path, _ = strings.Cut(strings.TrimSuffix(pattern, "{$}"), " ")
-	path = strings.NewReplacer("{number}", "1", "{change}", "hold_1",
+	path = strings.NewReplacer("{number}", "1", "{change}", "hold_1", "{game}", o.paths["{event}"],
 		"{voucher}", holdfast.TicketID{Order: holdfast.OrderID{1}, Number: 1}.String()).Replace(path)
 	for name, value := range o.paths {
 		path = strings.ReplaceAll(path, name, value)

@@ -558,6 +558,64 @@ paths:
       responses:
         "204": {description: Done}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/tickets/{number}/games:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/number"}
+      - {$ref: "#/components/parameters/link"}
+    get:
+      operationId: getGames
+      summary: List the games of a season ticket
+      responses:
+        "200": {description: The games, content: {application/json: {schema: {$ref: "#/components/schemas/Games"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/tickets/{number}/games/{game}/transfer:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/number"}
+      - {$ref: "#/components/parameters/game"}
+      - {$ref: "#/components/parameters/link"}
+      - {$ref: "#/components/parameters/verification"}
+    post:
+      operationId: postGameTransfer
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      summary: Start the transfer of one game to a friend
+      description: The game gets its own ticket, and the season ticket is no longer valid for it.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Transfer"}}}}
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/tickets/{number}/games/{game}/return:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/number"}
+      - {$ref: "#/components/parameters/game"}
+      - {$ref: "#/components/parameters/link"}
+      - {$ref: "#/components/parameters/verification"}
+    post:
+      operationId: postGameReturn
+      parameters:
+        - {$ref: "#/components/parameters/idempotency"}
+        - {name: as_credit, in: query, description: "Email credit instead of refunding money, if the organizer sells vouchers", schema: {type: boolean}}
+      summary: Return one game for resale
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/tickets/{number}/games/{game}/take-back:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/number"}
+      - {$ref: "#/components/parameters/game"}
+      - {$ref: "#/components/parameters/link"}
+      - {$ref: "#/components/parameters/verification"}
+    post:
+      operationId: postGameTakeBack
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      summary: Cancel the transfer of a game, or take it back from resale
+      description: The game keeps its own ticket.
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/orders/{order}/credit:
     parameters:
       - {$ref: "#/components/parameters/order"}
@@ -741,6 +799,7 @@ components:
     hold: {name: hold, in: path, required: true, description: "a hold's id, as hold_ and 32 hex digits", schema: {type: string}}
     order: {name: order, in: path, required: true, description: "an order's id, as ord_ and 32 hex digits. Below `tickets` and for `verification`, a friend who holds a ticket gives that ticket's id and their own token instead", schema: {type: string}}
     number: {name: number, in: path, required: true, description: "a ticket's number in its order, from 1", schema: {type: integer}}
+    game: {name: game, in: path, required: true, description: "the name or id of a game of the season", schema: {type: string}}
     link: {name: t, in: query, description: the token of the order's link, schema: {type: string}}
     verification: {name: code, in: query, description: the code that `verification` has emailed; the buyer needs none, schema: {type: string}}
     idempotency: {name: Idempotency-Key, in: header, description: names the request for 24 hours; a random text of at most 128 bytes, schema: {type: string, maxLength: 128}}
@@ -1825,6 +1884,27 @@ components:
       type: object
       required: [session, expires_ms]
       description: CustomerSession has the session of a customer.
+    Games:
+      properties:
+        games: {items: {$ref: '#/components/schemas/Game'}, type: array}
+      type: object
+      required: [games]
+      description: Games lists the games of a season ticket, the earliest first.
+    Game:
+      properties:
+        event: {type: string, description: the game's name}
+        event_id: {type: string}
+        title: {type: string}
+        starts_at_ms: {type: integer}
+        state: {type: string, description: 'One of covered, played, cancelled, own_ticket, transfer_pending, transferred, returned, refunded and exchanged.'}
+        share_minor: {type: integer, description: 'its part of the season ticket''s price, with fees and tax'}
+        ticket: {type: string, description: 'The id of the ticket that has replaced the season ticket for this game, if it is detached.'}
+        actions: {items: {type: string}, type: array, description: 'What can be done now: transfer, return, take_back and, by staff, detach and refund.'}
+        resale_minor: {type: integer, description: the most that the buyer gets if it is returned and resold}
+        url: {type: string, description: 'The page of the game''s own ticket, while the season ticket''s holder has one. Its id and token also open it in this API.'}
+      type: object
+      required: [event, event_id, title, state]
+      description: Game is one game of a season ticket.
     MyTickets:
       properties:
         email: {type: string}

@@ -84,6 +84,7 @@ var bodies = []namedBody{
 	{"Purchase", organizer.Purchase{}},
 	{"Transfer", orders.TransferRequest{}}, {"Accept", orders.AcceptRequest{}}, {"Accepted", orders.AcceptResponse{}},
 	{"CustomerSignIn", orders.CustomerSignInRequest{}}, {"CustomerSession", orders.CustomerSessionResponse{}},
+	{"Games", orders.GamesResponse{}}, {"Game", orders.GameResponse{}},
 	{"MyTickets", orders.MyTicketsResponse{}}, {"MyDate", orders.MyDateResponse{}}, {"MyOrder", orders.MyOrderResponse{}},
 	{"SetPreferences", orders.PreferencesRequest{}}, {"Preferences", orders.PreferencesResponse{}},
 

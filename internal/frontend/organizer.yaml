@@ -1031,6 +1031,32 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ErasurePreview"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/games:
+    get:
+      operationId: listTicketGames
+      summary: "List the games of a season ticket, each with its state and its share of the price"
+      description: "It lists the games of a season ticket, the earliest first. The event is the season. Roles: owner, box-office, support, auditor. Command: holdfast order games."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: ticket, in: query, required: false, description: "the ticket's number in the order (default 1)", schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/TicketGameList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: changeGame
+      summary: "Transfer, return, refund or detach one game of a season ticket"
+      description: "It changes one game of a season ticket, and returns the ticket's games. The event is the season. The game is detached first: it gets a ticket with its own code, in an order of the same purchase, and the season ticket is no longer valid for it. Roles: owner, box-office, support. Command: holdfast order game."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/GameChange"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/TicketGameList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/history:
     get:
       operationId: getOrderHistory
@@ -2553,6 +2579,7 @@ components:
         change: {type: string, description: 'in English, with all times'}
         orders: {type: integer, description: those that have tickets}
         emails: {type: integer, description: 'For a change: the orders with an address; friends who hold tickets get an email too. For an email to the holders: the people who get it.'}
+        season_tickets: {type: integer, description: 'The season tickets that cover the date. The other figures include their orders, holders and shares.'}
         dates: {items: {type: string}, type: array, description: 'For a cancellation of all dates: their names.'}
         refund: {$ref: '#/components/schemas/Money', description: 'For a cancellation: what the payment provider would refund, and what you would have to return yourself.'}
         manual: {$ref: '#/components/schemas/Money'}
@@ -3723,6 +3750,17 @@ components:
       type: object
       required: [kind, hold, event_name, event_title, amount]
       description: FoundPayment is a payment link or a bank transfer that waits for its money.
+    GameChange:
+      properties:
+        ticket: {type: integer, description: the ticket's number in the order (default 1)}
+        game: {type: string, description: the game's name or id}
+        action: {type: string, description: 'transfer, return, take_back (a pending transfer or a return), detach or refund'}
+        email: {type: string, description: 'the friend''s address, for a transfer'}
+        as_credit: {type: boolean, description: 'give credit instead of money, for a return or a refund'}
+      additionalProperties: false
+      type: object
+      required: [game, action]
+      description: GameChange names a game of a season ticket, and what happens to it.
     Group:
       properties:
         name: {type: string}
@@ -5414,6 +5452,17 @@ components:
       type: object
       required: [data]
       description: ScanUpload has a file of scans.
+    SeasonSums:
+      properties:
+        earned_minor: {type: integer, description: 'Of a season: its revenue is the shares of the games that have begun, the deferred shares of the others, and what belongs to no game, such as fees per order.'}
+        deferred_minor: {type: integer}
+        deferred_tax_minor: {type: integer, description: included in the deferred shares}
+        other_minor: {type: integer}
+        tickets: {type: integer, description: 'Of a game: the season tickets that cover it, and their shares. No other figure of the game includes them.'}
+        shares_minor: {type: integer}
+      type: object
+      required: [earned_minor, deferred_minor, deferred_tax_minor, other_minor, tickets, shares_minor]
+      description: SeasonSums is the part of a Statement about season tickets, in minor units with fees and tax.
     Seat:
       properties:
         index: {type: integer}
@@ -5640,6 +5689,7 @@ components:
         blocked: {type: integer}
         holds: {items: {$ref: '#/components/schemas/HoldLine'}, type: array, description: 'the allocations, without that of accessible seats'}
         imported: {$ref: '#/components/schemas/Imported', description: no other amount includes its money}
+        season: {$ref: '#/components/schemas/SeasonSums'}
         paid: {type: integer, description: 'These count tickets, and no add-ons: paid + comps − refunded − exchanged + imported.tickets = tickets.'}
         comps: {type: integer, description: tickets that cost nothing}
         refunded: {type: integer}
@@ -5682,6 +5732,7 @@ components:
         blocked: {type: integer}
         holds: {items: {$ref: '#/components/schemas/HoldLine'}, type: array, description: 'the allocations, without that of accessible seats'}
         imported: {$ref: '#/components/schemas/Imported', description: no other amount includes its money}
+        season: {$ref: '#/components/schemas/SeasonSums'}
         paid: {type: integer, description: 'These count tickets, and no add-ons: paid + comps − refunded − exchanged + imported.tickets = tickets.'}
         comps: {type: integer, description: tickets that cost nothing}
         refunded: {type: integer}
@@ -5730,6 +5781,26 @@ components:
       type: object
       required: [id, name, status, version, seat, actions, code]
       description: TicketCode is a valid ticket.
+    TicketGame:
+      properties:
+        event: {type: string, description: the game's name}
+        event_id: {type: string}
+        title: {type: string}
+        starts_at_ms: {type: integer}
+        state: {type: string, description: 'One of covered, played, cancelled, own_ticket, transfer_pending, transferred, returned, refunded and exchanged.'}
+        share_minor: {type: integer, description: 'its part of the season ticket''s price, with fees and tax'}
+        ticket: {type: string, description: 'The id of the ticket that has replaced the season ticket for this game, if it is detached.'}
+        actions: {items: {type: string}, type: array, description: 'What can be done now: transfer, return, take_back and, by staff, detach and refund.'}
+        resale_minor: {type: integer, description: the most that the buyer gets if it is returned and resold}
+      type: object
+      required: [event, event_id, title, state]
+      description: TicketGame is one game of a season ticket.
+    TicketGameList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/TicketGame'}, type: array}
+      type: object
+      required: [items]
+      description: TicketGameList has the games of a season ticket.
     TicketImport:
       properties:
         id: {type: string, description: 'the name of its seller, a colon, and its id there'}

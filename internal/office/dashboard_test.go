@@ -94,6 +94,8 @@ var allowed = map[string]string{
 	"POST /orders/{order}/reseat":          "owner box-office support",
 	"GET /orders/{order}/change":           "owner box-office support",
 	"POST /orders/{order}/change":          "owner box-office support",
+	"GET /orders/{order}/games":            readOrders,
+	"POST /orders/{order}/games":           "owner box-office support",
 	"POST /orders/{order}/recall":          "owner box-office support",
 	"POST /orders/{order}/refund":          "owner box-office support",
 	"POST /orders/{order}/refund/preview":  "owner box-office support",

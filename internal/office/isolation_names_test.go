@@ -61,6 +61,7 @@ var namingFields = map[string][]string{
 	"Event":                 {"event", "event id", "show"},
 	"First":                 {"event", "event id"},
 	"Date":                  {"event", "event id"},
+	"Game":                  {"event", "event id"},
 	"Show":                  {"show", "event"},
 	"Order":                 {"order", "order code"},
 	"Orders":                {"order"},
@@ -90,7 +91,7 @@ var namingFields = map[string][]string{
 
 // plainFields name nothing, or only parts of the request's own event or order. tryNamesInFiles has the field File.
 var plainFields = strings.Fields(`Amount Percent PerTicket
-	Address Allocation Alternative Appeal Attacker Buyer By City Code Colour
+	Action Address Allocation Alternative Appeal Attacker Buyer By City Code Colour
 	CommandID Currency Dates Day Decision Door Doors Ends ExpectedMethod FeeName FeePerOrder FeePerSeat FeePercent
 	File Footer Format From Group ID IdempotencyKey Language LegalNoticeURL ManualReference Methods Name Number
 	OrderNote Paper Payment Period Phase PriceType PriceTypes PrivacyURL PublishableKey Reason Reference Refund

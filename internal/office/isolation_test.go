@@ -480,6 +480,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"account":   {"acct_" + objectsOf.spec.Organization},
 			"action":    {"look"},
 			"group":     {"card-0123456789abcdef"},
+			"game":      {objectsOf.spec.Name},
 			"step":      {"details"},
 			"number":    {"1"},
 			"payment":   {"1"},

@@ -76,6 +76,9 @@ func describeAnnouncement(o organizer.Announcement) string {
 		text = "Subject: " + o.Subject + "\n\n" + strings.TrimSpace(o.Text) + "\n\n"
 	}
 	text += fmt.Sprintf("%s\nOrders with tickets: %d. Buyers who get an email: %d.\n", o.Change, o.Orders, o.Emails)
+	if o.SeasonTickets > 0 {
+		text += fmt.Sprintf("Season tickets in those orders: %d.\n", o.SeasonTickets)
+	}
 	if o.Refund != nil {
 		text += fmt.Sprintf("To be refunded through the payment provider: %s. For you to refund manually: %s.\n",
 			console.Money(*o.Refund), console.Money(*o.Manual))

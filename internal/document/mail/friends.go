@@ -36,6 +36,8 @@ var (
 	notValid = friendText{locale.Message("Your ticket for {title} is no longer valid"),
 		locale.Message("The ticket was refunded to its buyer, or its order was cancelled.")}
 	received = friendText{locale.Message("Your ticket for {title}"), locale.Message("Your ticket is ready.")}
+	detached = friendText{locale.Message("Your separate ticket for {title}"), locale.Message(
+		"This game now has its own ticket. If you go yourself, use that one: your season ticket is valid only for the other games.")}
 )
 
 // friendTexts has the wording for each reason.
@@ -46,16 +48,20 @@ var friendTexts = map[holdfast.NotificationReason]friendText{
 		locale.Message("You can no longer accept this ticket. If you were expecting it, please ask the person who sent it.")},
 	holdfast.NotificationTicketReceived: received,
 	holdfast.NotificationPaid:           received,
+	holdfast.NotificationGameDetached:   detached,
 	holdfast.NotificationMessage:        {}, // it has only the organizer's words
 	holdfast.NotificationTransferred: {locale.Message("Your ticket for {title} was transferred"),
 		locale.Message("Your friend has accepted the ticket. Your code for it is no longer valid.")},
 	holdfast.NotificationRecalled: {notValid.subject,
 		locale.Message("The organizer has given the ticket back to its buyer.")},
-	holdfast.NotificationRefunded:    notValid,
-	holdfast.NotificationCancelled:   notValid,
-	holdfast.NotificationUnpaid:      notValidNow,
-	holdfast.NotificationDisputed:    notValidNow,
-	holdfast.NotificationDisputeLost: notValid,
+	holdfast.NotificationReturned: {locale.Message("You have returned a ticket for {title}"),
+		locale.Message("Your seat is on sale again. If it is sold, any refund goes to the person who bought the ticket.")},
+	holdfast.NotificationReturnWithdrawn: {locale.Message("Your ticket for {title} is back"), locale.Message("The ticket is yours again.")},
+	holdfast.NotificationRefunded:        notValid,
+	holdfast.NotificationCancelled:       notValid,
+	holdfast.NotificationUnpaid:          notValidNow,
+	holdfast.NotificationDisputed:        notValidNow,
+	holdfast.NotificationDisputeLost:     notValid,
 	holdfast.NotificationDisputeWon: {locale.Message("Your ticket for {title} is valid again"),
 		locale.Message("The payment issue has been resolved. You can use your existing ticket.")},
 	holdfast.NotificationReseated: {locale.Message("Your new seat for {title}"),

@@ -253,6 +253,11 @@ var messageTexts = map[holdfast.NotificationReason]messageText{
 		linkText:   locale.Message("View my tickets"),
 		paragraphs: []string{locale.Message("The ticket is yours again.")},
 	},
+	holdfast.NotificationGameDetached: {
+		subject:    detached.subject,
+		linkText:   locale.Message("View my tickets"),
+		paragraphs: []string{detached.paragraph},
+	},
 	holdfast.NotificationMessage: {linkText: locale.Message("View my tickets")},
 	holdfast.NotificationOffered: {
 		subject:  locale.Message("Tickets for {title} are available for you"),
@@ -367,7 +372,7 @@ func isOutdated(topic holdfast.EmailTopic, order *ordersummary.Summary) bool {
 		return !order.Disputed
 	case holdfast.NotificationDisputeWon:
 		return order.Disputed || hasEnded
-	case holdfast.NotificationInvoiced, holdfast.NotificationReseated, holdfast.NotificationRecalled,
+	case holdfast.NotificationInvoiced, holdfast.NotificationReseated, holdfast.NotificationRecalled, holdfast.NotificationGameDetached,
 		holdfast.NotificationReturnWithdrawn, holdfast.NotificationPostponed, holdfast.NotificationVenueChanged,
 		holdfast.NotificationEventChanged: // they say that tickets are valid
 		return hasEnded
@@ -470,7 +475,7 @@ func (data *messageData) outdatesPasses(main holdfast.NotificationReason) bool {
 // changesDate reports whether the email tells of a change of a date itself.
 func (data *messageData) changesDate(event holdfast.EventID) bool {
 	return slices.ContainsFunc(data.topics, func(t holdfast.EmailTopic) bool {
-		return t.Order.Event() == event && slices.Contains(reasonsOfEvents, t.Reason)
+		return t.Order.Event() == event && t.Game.Event == 0 && slices.Contains(reasonsOfEvents, t.Reason)
 	})
 }
 

@@ -132,7 +132,7 @@ func (data *messageData) origin() *holdfast.OrderLink {
 // that their seller has moved from another date.
 func (data *messageData) isOfAddOns() bool {
 	origin := data.origin()
-	return origin != nil && len(origin.Tickets) == 0 && !data.IsImported()
+	return origin != nil && len(origin.Tickets) == 0 && !data.IsImported() && data.SeasonTicket.Number == 0
 }
 
 // addChange says what an exchange or a purchase of add-ons has ended, added, left alone and cost.

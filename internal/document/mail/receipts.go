@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
@@ -161,9 +160,12 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	}
 	var message Message
 	var ok bool
-	if notification.Transfer.IsZero() {
+	switch {
+	case data.isAboutGame():
+		message, ok, err = r.aboutGameToHolder(ctx, data, notification.Transfer, to, language)
+	case notification.Transfer.IsZero():
 		message, ok, err = r.composeForBuyer(ctx, reason, data, to, language)
-	} else {
+	default:
 		message, ok, err = r.composeForFriend(ctx, notification, data, to, language)
 	}
 	if err != nil || !ok {
@@ -200,13 +202,21 @@ func (r *Receipts) composeForBuyer(ctx context.Context, reason holdfast.Notifica
 	} else {
 		message, ok, err = r.aboutTickets(ctx, reason, data, to, l)
 	}
-	if err == nil && len(invoices) > 0 {
-		var file receipt.File
-		file, err = r.cfg.Printer.Receipts(invoices, "", to, l)
-		message.Invoice = file.Content
-		message.InvoiceName = file.Name
+	if err == nil {
+		err = r.attachInvoices(&message, invoices, to, l)
 	}
 	return message, ok, err
+}
+
+// attachInvoices adds some invoices and credit notes to a message as one file, if there are any.
+func (r *Receipts) attachInvoices(message *Message, invoices []holdfast.Receipt, to person.Person, l *locale.Locale) error {
+	if len(invoices) == 0 {
+		return nil
+	}
+	file, err := r.cfg.Printer.Receipts(invoices, "", to, l)
+	message.Invoice = file.Content
+	message.InvoiceName = file.Name
+	return err
 }
 
 // aboutTickets is compose with the calendar entries and the tickets that the email has attached.
@@ -327,7 +337,7 @@ var reasonsOfEvents = []holdfast.NotificationReason{
 var reasonsWithTickets = []holdfast.NotificationReason{
 	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationReseated, holdfast.NotificationPostponed,
 	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged,
-	holdfast.NotificationTicketReceived, holdfast.NotificationRecalled, holdfast.NotificationExchanged,
+	holdfast.NotificationTicketReceived, holdfast.NotificationRecalled, holdfast.NotificationExchanged, holdfast.NotificationGameDetached,
 }
 
 // reasonsWithInvoice are the emails that have an order's invoice with its credit notes, because what is owed has changed.
@@ -335,7 +345,7 @@ var reasonsWithInvoice = []holdfast.NotificationReason{
 	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationRefunded,
 	holdfast.NotificationCancelled, holdfast.NotificationEventCancelled, holdfast.NotificationBanned,
 	holdfast.NotificationInvoicePaid, holdfast.NotificationInvoicePartPaid, holdfast.NotificationExchanged,
-	holdfast.NotificationPaymentReversed, holdfast.NotificationBankDetailsChanged,
+	holdfast.NotificationPaymentReversed, holdfast.NotificationBankDetailsChanged, holdfast.NotificationGameCancelled,
 }
 
 // reasonsAfterCancellation are the emails that the buyers of a cancelled event still get.
@@ -389,7 +399,8 @@ type messageData struct {
 
 	// Only an email about an order has the following.
 	purchase  ordersummary.Purchase
-	topics    []holdfast.EmailTopic // those that are still true, the main one first
+	topics    []holdfast.EmailTopic  // those that are still true, the main one first
+	games     []ordersummary.Summary // the games of season tickets that the topics name, without orders
 	linkTo    func(*ordersummary.Summary) string
 	documents map[holdfast.OrderID][]holdfast.Receipt // invoices and their credit notes, if they are open or attached
 	withdrawn []eventinfo.CalendarEntry               // those for which the buyer has no ticket any more
@@ -424,6 +435,9 @@ func (data *messageData) translate(l *locale.Locale) {
 	for i, order := range data.purchase.Summaries {
 		data.purchase.Summaries[i] = order.WithTexts(data.brand.Spec(l, order.Spec))
 	}
+	for i, game := range data.games {
+		data.games[i] = game.WithTexts(data.brand.Spec(l, game.Spec))
+	}
 }
 
 // readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no email should be
@@ -456,7 +470,11 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 	}
 	words := Words{Subject: notification.Subject, Text: notification.Text}
 	linkTo := func(o *ordersummary.Summary) string { return r.cfg.OrderLink(o.Event.ID, o.ID, o.TicketVersion) }
-	return newMessageData(purchase, notification.Topics(), words, linkTo), nil
+	data := newMessageData(purchase, notification.Topics(), words, linkTo)
+	if data == nil || !data.isAboutGame() {
+		return data, nil
+	}
+	return data, r.readGames(ctx, data)
 }
 
 // readOffer is readMessageData for seats that are held for someone who waited.

@@ -71,6 +71,7 @@ func billOf(b *holdfast.Breakdown, tickets []LineItem, spec *eventspec.Spec) Bil
 	bill.add(locale.Message("Rounding"), b.RoundingMinor)
 	bill.add(locale.Message("Donation"), b.DonationMinor)
 	bill.add(locale.Message("Non-refunded amount"), b.KeptMinor)
+	bill.add(locale.Message("Cancelled or separate games"), b.GamesMinor)
 	bill.add(locale.Message("Refunded fees"), b.RefundedFeesMinor)
 	bill.add(locale.Message("Partial refund"), b.RefundedMinor)
 	bill.add(locale.Message("Charged back"), b.ChargedBackMinor)

@@ -29,6 +29,7 @@ type Notification struct {
 	Tickets []holdfast.TicketNumber
 	Amount  holdfast.Money
 	Refund  uint16                // the number of the refund that it is about, or 0
+	Game    holdfast.GameVersion  // see holdfast.Effect
 	Also    []holdfast.EmailTopic // see holdfast.Effect
 	// Transfer is set if the notification is an email to the friend of that transfer.
 	Transfer holdfast.TransferID
@@ -42,13 +43,13 @@ type Notification struct {
 func NotificationFor(e holdfast.Effect) Notification {
 	return Notification{Effect: e.ID, Event: e.Event, Order: e.Order, Hold: e.Hold, BallotEntry: e.BallotEntry,
 		Reason: e.Reason, Tickets: e.Tickets, Amount: e.Amount, Refund: e.Refund, Also: e.Also, Transfer: e.Transfer,
-		Subject: e.Subject, Text: e.Text, OfferMs: e.OfferMs}
+		Subject: e.Subject, Text: e.Text, OfferMs: e.OfferMs, Game: e.Game}
 }
 
 // Topics returns all that an email about an order tells, the main topic first.
 func (n Notification) Topics() []holdfast.EmailTopic {
 	main := holdfast.EmailTopic{Reason: n.Reason, Order: n.Order, Tickets: n.Tickets, AmountMinor: n.Amount.AmountMinor,
-		Refund: n.Refund}
+		Refund: n.Refund, Game: n.Game}
 	return append([]holdfast.EmailTopic{main}, n.Also...)
 }
 

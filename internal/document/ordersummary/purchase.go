@@ -123,7 +123,8 @@ func (p *Purchase) SpansDates() bool {
 // Successor returns the ticket that has replaced t in an exchange. An add-on has none.
 func (p *Purchase) Successor(t PurchaseTicket) (_ PurchaseTicket, ok bool) {
 	for i := range p.Orders {
-		if origin := p.Orders[i].LinkTo(holdfast.Origin); origin == nil || origin.Order != t.Order.ID {
+		origin := p.Orders[i].LinkTo(holdfast.Origin)
+		if origin == nil || origin.Order != t.Order.ID || p.Orders[i].SeasonTicket.Number != 0 {
 			continue
 		}
 		for _, next := range p.Summaries[i].Tickets {

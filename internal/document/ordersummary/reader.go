@@ -135,6 +135,12 @@ func (reader *OrderReader) WithoutOrder(ctx context.Context, ref holdfast.EventR
 	return New(holdfast.Order{Event: event.EventRef}, event.Spec, event.Layout), nil
 }
 
+// Game is WithoutOrder for a game of a season on a shard. The description is at least as new as the given version.
+func (reader *OrderReader) Game(ctx context.Context, shard holdfast.ShardID, game holdfast.GameVersion) (Summary, error) {
+	ref := holdfast.EventRef{ID: game.Event, Shard: shard}
+	return reader.summarize(ctx, ref, holdfast.Order{Event: ref, EventVersion: game.Version})
+}
+
 func (reader *OrderReader) event(ctx context.Context, ref holdfast.EventRef, bypassCache bool) (view.Event, error) {
 	if cached, ok := reader.events.Get(ref); ok && !bypassCache {
 		return cached, nil

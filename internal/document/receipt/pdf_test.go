@@ -102,8 +102,8 @@ func TestTheWordsOfDocuments(t *testing.T) {
 		"Invoice 2":        Heading(holdfast.LedgerSale, "2", person.IsInvoice(holdfast.SoldByPayment, buyer), en),
 		"Receipt 3":        Heading(holdfast.LedgerSale, "3", person.IsInvoice(holdfast.SoldForCash, person.Person{Name: "Ann"}), en),
 		"Credit note 4":    Heading(holdfast.LedgerRefund, "4", true, en),
-		"Already refunded": LineText(holdfast.LedgerRefund, credit(1), en),
-		"Price reduction":  LineText(holdfast.LedgerRefund, credit(-1), en),
+		"Already refunded": LineText(&holdfast.Receipt{Kind: holdfast.LedgerRefund}, credit(1), en),
+		"Price reduction":  LineText(&holdfast.Receipt{Kind: holdfast.LedgerRefund}, credit(-1), en),
 		"receipt":          Kind(&r),
 		// The day is the venue's: in UTC it is still the 29th.
 		"[Please pay €1.00 by 30 January 2027, quoting the reference E7-000012.]": demand(&withoutBank,

@@ -63,9 +63,9 @@ func Kind(r *holdfast.Receipt) string {
 // IssuedAt returns the document's time in the venue's time zone, which decides its month.
 func IssuedAt(r *holdfast.Receipt) time.Time { return timezone.In(r.At.UnixMilli(), r.TimeZone) }
 
-// LineText returns what a line is for, on the document of a kind of ledger entry.
-func LineText(kind holdfast.LedgerEntryKind, line holdfast.ReceiptLine, l *locale.Locale) string {
-	if kind == holdfast.LedgerChargebackReversed {
+// LineText returns what a line of a document is for.
+func LineText(r *holdfast.Receipt, line holdfast.ReceiptLine, l *locale.Locale) string {
+	if r.Kind == holdfast.LedgerChargebackReversed {
 		return l.Text("Chargeback reversed")
 	}
 	switch line.Kind {
@@ -76,6 +76,11 @@ func LineText(kind holdfast.LedgerEntryKind, line holdfast.ReceiptLine, l *local
 			return l.Text("Already refunded")
 		}
 		return cmp.Or(line.Name, l.Text("Fees"))
+	case holdfast.PartGameShare:
+		if line.GameStarts.IsZero() {
+			return l.Text("Cancelled or separate games")
+		}
+		return l.Text("Season ticket: share of the game on {day}", "day", l.Day(timezone.In(line.GameStarts.UnixMilli(), r.TimeZone)))
 	case holdfast.PartKeptFees, holdfast.PartKeptPrice:
 		return l.Text("Retained by the organizer")
 	case holdfast.PartCredit, holdfast.PartChargeback:
@@ -124,7 +129,7 @@ func isIssueOfCredit(r *holdfast.Receipt) bool {
 
 // itemText is LineText with the count, and with the names that holdfast has given to vouchers in the reader's language.
 func itemText(r *holdfast.Receipt, line holdfast.ReceiptLine, l *locale.Locale) string {
-	text := LineText(r.Kind, line, l)
+	text := LineText(r, line, l)
 	switch {
 	case line.Count == 0:
 		return text

@@ -238,6 +238,8 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/orders/{order}/erase", owners, d.erasePerson},
 		{"POST /events/{event}/orders/{order}/notes", orderEditors, orderForm(addNote)},
 		{"POST /events/{event}/orders/{order}/remove-note", orderEditors, orderForm(removeNote)},
+		{"GET /events/{event}/orders/{order}/games", orderReaders, d.gamesPage},
+		{"POST /events/{event}/orders/{order}/games", orderEditors, d.changeGame},
 		{"POST /events/{event}/orders/{order}/recall", orderEditors, orderForm(recallTicket)},
 		{"POST /events/{event}/orders/{order}/refund", orderEditors, orderForm(refundOrder)},
 		{"POST /events/{event}/orders/{order}/refund/preview", orderEditors, d.previewRefund},

@@ -67,6 +67,9 @@ func init() {
 			d.Doors = eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Doors)}
 			d.Starts = cmd.Starts
 			d.Ends = eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Ends)}
+			if o == nil {
+				return nil
+			}
 			return c.setReturnsAfter(cmd, o)
 		}
 		return c.announcement(holdfast.NotificationPostponed, query.AffectedRequest{}, change, in.Text, pretend)
@@ -95,6 +98,9 @@ func init() {
 		}
 		pretend := func(s *eventspec.Spec, o *holdfast.Order) error {
 			s.Status = eventspec.StatusCancelled
+			if o == nil {
+				return nil
+			}
 			return c.pretendRefund(o, choiceUntil)
 		}
 		return c.announcement(holdfast.NotificationEventCancelled, query.AffectedRequest{AllDates: in.AllDates}, change, in.Text, pretend)
@@ -157,7 +163,7 @@ func (c *Call) newVenue(in *organizer.VenueChange) eventspec.Venue {
 }
 
 // announcement asks the shard whom a change would concern, and writes the email for one of them. pretend makes the change
-// in copies of the event and of that order. typed are the organizer's own words.
+// in copies of the event and of that order, which is nil for a season ticket. typed are the organizer's own words.
 func (c *Call) announcement(reason holdfast.NotificationReason, scope query.AffectedRequest, change, typed string,
 	pretend func(*eventspec.Spec, *holdfast.Order) error) (out organizer.Announcement, _ error) {
 	text, err := ownWords(typed)
@@ -165,7 +171,7 @@ func (c *Call) announcement(reason holdfast.NotificationReason, scope query.Affe
 		return out, err
 	}
 	affected, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Affected, scope)
-	out = organizer.Announcement{Change: change, Orders: affected.Orders, Emails: affected.Emails}
+	out = organizer.Announcement{Change: change, Orders: affected.Orders, Emails: affected.Emails, SeasonTickets: affected.SeasonTickets}
 	if reason == holdfast.NotificationEventCancelled {
 		out.Refund = &holdfast.Money{AmountMinor: affected.RefundMinor, Currency: c.Event.Spec.Currency}
 		out.Manual = &holdfast.Money{AmountMinor: affected.ManualMinor, Currency: c.Event.Spec.Currency}
@@ -179,6 +185,10 @@ func (c *Call) announcement(reason holdfast.NotificationReason, scope query.Affe
 	}
 	purchase, changed, err := c.pretendChange(affected.Example, affected.Dates, pretend)
 	if err != nil {
+		return out, err
+	}
+	if len(changed) == 0 {
+		err = c.previewSeasonEmail(&out, purchase, affected.Example, reason, mail.Words{Text: text}, pretend)
 		return out, err
 	}
 	err = c.previewEmail(&out, purchase, changed, reason, mail.Words{Text: text})

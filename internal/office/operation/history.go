@@ -41,7 +41,8 @@ func (c *Call) purchaseHistory(p *ordersummary.Purchase) (all []purchaseEntry, _
 	}
 	for i, entries := range histories {
 		for _, x := range entries {
-			if !isToldElsewhere(&x, i == 0) {
+			repeatsSale := x.Kind == holdfast.HistoryGameDetached && p.Orders[i].SeasonTicket.Number != 0
+			if !isToldElsewhere(&x, i == 0) && !repeatsSale {
 				all = append(all, purchaseEntry{x, &p.Summaries[i]})
 			}
 		}
@@ -127,7 +128,9 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 			entry.Text = fmt.Sprintf("Reseated from %s to %s", entry.From, entry.To)
 		case x.Door != "":
 			entry.Text += " at " + x.Door
-		case x.Kind == holdfast.HistoryExchanged: // its amount stays in the purchase
+		case x.Kind == holdfast.HistoryExchanged, x.Kind == holdfast.HistoryGameDetached: // its amount stays in the purchase
+		case x.Ledger == holdfast.LedgerSale && o.SeasonTicket.Number != 0:
+			entry.Text = "Separate ticket issued for " + x.order.Title
 		case x.Ledger == holdfast.LedgerSale && o.SaleKind == holdfast.SoldElsewhere:
 			entry.Text = "Imported"
 		case x.Ledger == holdfast.LedgerSale && origin != nil && len(origin.Tickets) > 0:
@@ -194,6 +197,8 @@ var historyTexts = map[string]string{
 	"address_changed":      "Email address changed",
 	"details_changed":      "Buyer's details changed",
 	"erased":               "Personal data erased",
+	"game_detached":        "A game was taken off the season ticket",
+	"game_cancelled":       "A game was cancelled",
 	"transfer_started":     "Transfer started",
 	"transfer_cancelled":   "Transfer cancelled",
 	"transferred":          "Accepted by a friend",

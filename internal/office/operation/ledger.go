@@ -140,7 +140,7 @@ func getReceipts(c *Call, in *organizer.OrderRef) (organizer.Receipts, error) {
 				TaxTotal: orderjson.Taxed(share.Taxed)}
 		}
 		for _, line := range r.Lines {
-			one.Lines = append(one.Lines, organizer.ReceiptLine{Text: receipt.LineText(r.Kind, line, locale.English),
+			one.Lines = append(one.Lines, organizer.ReceiptLine{Text: receipt.LineText(&r, line, locale.English),
 				Count: line.Count, TaxTotal: orderjson.Taxed(line.Taxed)})
 		}
 		out.Receipts = append(out.Receipts, one)

@@ -77,9 +77,14 @@ func previewHolderEmail(c *Call, in *organizer.HolderEmail) (out organizer.Annou
 		out.Change = "Each person who holds a ticket gets this email once."
 		out.Orders = affected.Orders
 		out.Emails = affected.Holders
+		out.SeasonTickets = affected.SeasonTickets
 		if affected.Holders > 0 {
 			unchanged := func(*eventspec.Spec, *holdfast.Order) error { return nil }
 			if purchase, about, err = c.pretendChange(affected.Example, affected.Dates, unchanged); err != nil {
+				return out, err
+			}
+			if len(about) == 0 {
+				err = c.previewSeasonEmail(&out, purchase, affected.Example, reason, words, unchanged)
 				return out, err
 			}
 		}

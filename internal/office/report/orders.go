@@ -257,7 +257,7 @@ func appendDays(cells []any, t holdfast.Ticket, days int) []any {
 }
 
 var partsWithoutTicket = []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartKeptPrice,
-	holdfast.PartRefundedFees, holdfast.PartCredit, holdfast.PartChargeback, holdfast.PartRounding, holdfast.PartDonation}
+	holdfast.PartRefundedFees, holdfast.PartCredit, holdfast.PartChargeback, holdfast.PartRounding, holdfast.PartDonation, holdfast.PartGameShare}
 
 var holderColumns = []string{"holder", "holder_name", "holder_email"}
 

@@ -74,7 +74,7 @@ func StatementParts(s *organizer.Statement) (parts []StatementPart) {
 		parts = append(parts, w.dates(s))
 	}
 	parts = append(parts, w.boxOffice(&s.Statement), w.settlement(s), w.addOns(&s.Statement), w.taxes(&s.Statement),
-		w.imported(s.Imported), house(&s.Statement), holds(&s.Statement))
+		w.seasonTickets(s), w.imported(s.Imported), house(&s.Statement), holds(&s.Statement))
 	return slices.DeleteFunc(parts, func(p StatementPart) bool { return len(p.Lines) == 0 })
 }
 
@@ -127,6 +127,28 @@ func (w statementWriter) dates(s *organizer.Statement) StatementPart {
 	total := line("Total", &s.Statement)
 	total.IsSubtotal = true
 	part.Lines = append(part.Lines, total)
+	return part
+}
+
+// seasonTickets divides the revenue of a season, or says what a single game has of its seasons.
+func (w statementWriter) seasonTickets(s *organizer.Statement) StatementPart {
+	part := StatementPart{Title: "Season tickets", Columns: []string{"Amount"}}
+	sums := s.Season
+	switch {
+	case sums.EarnedMinor != 0 || sums.DeferredMinor != 0 || sums.OtherMinor != 0:
+		part.Lines = []StatementLine{
+			w.amount("Earned: games that have begun", sums.EarnedMinor),
+			w.amount("Deferred revenue: games to come", sums.DeferredMinor),
+			w.amount("Add-ons, order fees and other amounts", sums.OtherMinor),
+			w.subtotal("Revenue of season tickets", sums.EarnedMinor+sums.DeferredMinor+sums.OtherMinor),
+			w.amount("Deferred revenue without "+w.tax, sums.DeferredMinor-sums.DeferredTaxMinor),
+		}
+	case sums.Tickets > 0 && len(s.Dates) == 1:
+		part.Lines = []StatementLine{
+			w.amount("Shares of season tickets ("+locale.English.Count(int64(sums.Tickets))+")", sums.SharesMinor),
+			w.subtotal("Revenue with season tickets", s.RevenueMinor+sums.SharesMinor),
+		}
+	}
 	return part
 }
 

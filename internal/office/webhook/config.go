@@ -95,6 +95,8 @@ var topics = []holdfast.NotificationReason{
 	holdfast.NotificationInvoicePaid,
 	holdfast.NotificationPaymentCorrected,
 	holdfast.NotificationAddOnsBought,
+	holdfast.NotificationGameCancelled,
+	holdfast.NotificationGameDetached,
 	holdfast.NotificationRefundGranted,
 	holdfast.NotificationRefundFailed,
 	holdfast.NotificationRefundRetried,

@@ -85,6 +85,12 @@ var (
 	ReturnPreview = define[command.ReturnTicket, holdfast.Outcome]("return_preview", programs, 0)
 )
 
+// TicketGames lists the games of a season ticket.
+var TicketGames = define[holdfast.TicketID, []holdfast.TicketGame]("ticket_games", programs|office, 0)
+
+// SeasonRevenue divides the revenue of a season among its games.
+var SeasonRevenue = define[None, view.SeasonRevenue]("season_revenue", trusted|office, FromView|Paced)
+
 // PostponementPreview says what the buyer of one order could return after a postponement.
 var PostponementPreview = define[PostponementRequest, Returns]("postponement_preview", role.Operator|role.Owner, 0)
 

@@ -485,6 +485,11 @@ var notInTranscript = map[string]string{
 	"request getVouchers": inVoucherTests, "request postVoucher": inVoucherTests, "request deleteVoucher": inVoucherTests,
 	"request postCredit": inVoucherTests, "request deleteCredit": inVoucherTests,
 
+	"request getGames": inGameTests, "request postGameTransfer": inGameTests, "request postGameReturn": inGameTests,
+	"request postGameTakeBack": inGameTests, "operation listTicketGames": inGameTests, "operation changeGame": inGameTests,
+	"email game_cancelled": inGameTests, "email game_detached": inGameTests,
+	"webhook game_cancelled": inGameTests, "webhook game_detached": inGameTests,
+
 	"request openAPI":           "it is openapi.yaml",
 	"request stream":            "it never ends",
 	"request postDonation":      "the company takes no donations; see checkout_donation_test.go of frontend",
@@ -501,6 +506,8 @@ const inTransferTests = "a transfer takes days; see checkout_banktransfer_test.g
 const inImportTests = "the company has no turnstiles and no mailing list; see import_test.go of checkouthttp"
 
 const inRenewalTests = "the company sells no season; see shop_renewal_test.go of frontend"
+
+const inGameTests = "the company sells no season; see orders_seasongames_test.go of frontend"
 
 const onlyWebhook = "only webhooks get it"
 

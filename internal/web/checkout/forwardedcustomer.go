@@ -51,8 +51,8 @@ func (c *ForwardedPayments) CorrectAttendee(ctx context.Context, q AttendeeCorre
 	return c.call(ctx, ActionCorrectAttendee, q, &ForwardedResponse{})
 }
 
-// ReadForwarded verifies and decodes a request of Preferences or CorrectAttendee.
-func ReadForwarded[T PreferencesRequest | AttendeeCorrection](r *http.Request, keys mac.Keys, now time.Time) (q T, _ error) {
+// ReadForwarded verifies and decodes a request of Preferences, CorrectAttendee or ChangeGame.
+func ReadForwarded[T PreferencesRequest | AttendeeCorrection | GameChange](r *http.Request, keys mac.Keys, now time.Time) (q T, _ error) {
 	body, err := readSigned(r, keys, now)
 	if err == nil && json.Unmarshal(body, &q) != nil {
 		err = apierror.Invalid("body", "this is not the request of this path")

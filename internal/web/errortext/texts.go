@@ -327,6 +327,8 @@ var texts = map[string]string{
 	"transfer_limit": locale.Message("The ticket has reached its transfer limit. Nothing was sent. Please contact the organizer."),
 	"return_unsellable": locale.Message(
 		"This seat is not sold to the public, so it cannot be resold. The ticket stays valid. Please contact the organizer."),
+	"game_not_covered":     locale.Message("This game is not on your season ticket, or it is cancelled or over."),
+	"season_ticket_unpaid": locale.Message("You can pass on or give back single games once the season ticket is paid in full."),
 	"return_too_early": locale.Message(
 		"The payment is not complete yet. The ticket stays valid. Try again in a few minutes."),
 }

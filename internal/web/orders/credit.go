@@ -34,6 +34,15 @@ func (s *Service) asksForCredit(r *server.Request, o *holdfast.Order) (bool, err
 	return true, nil
 }
 
+// asksForCreditFor is asksForCredit for the holder of a ticket. The money is the buyer's, so a friend cannot choose.
+func (s *Service) asksForCreditFor(r *server.Request, t heldTicket) (bool, error) {
+	asCredit, err := s.asksForCredit(r, &t.link.order)
+	if asCredit && t.link.only != 0 {
+		return false, apierror.Invalid("as_credit", "only the buyer can choose credit")
+	}
+	return asCredit, err
+}
+
 func (s *Service) takeCredit(r *server.Request, o *holdfast.Order) error {
 	if !s.offersCredit(r, o) {
 		return errNoCredit

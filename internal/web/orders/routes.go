@@ -1,6 +1,7 @@
 package orders
 
 import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -18,6 +19,10 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("DELETE /api/v1/orders/{order}/tickets/{number}/transfer", server.Visit, s.ticketChange(s.cancelTransfer))
 	routes.Add("POST /api/v1/orders/{order}/tickets/{number}/return", server.Visit, s.ticketChange(s.returnTicket))
 	routes.Add("DELETE /api/v1/orders/{order}/tickets/{number}/return", server.Visit, s.ticketChange(s.withdrawReturn))
+	routes.Add("GET /api/v1/orders/{order}/tickets/{number}/games", server.Visit, s.withSeasonTicket(s.getGames))
+	routes.Add("POST /api/v1/orders/{order}/tickets/{number}/games/{game}/transfer", server.Visit, s.gameChange(holdfast.TransferGame))
+	routes.Add("POST /api/v1/orders/{order}/tickets/{number}/games/{game}/return", server.Visit, s.gameChange(holdfast.ReturnGame))
+	routes.Add("POST /api/v1/orders/{order}/tickets/{number}/games/{game}/take-back", server.Visit, s.gameChange(holdfast.TakeBackGame))
 	routes.Add("POST /api/v1/orders/{order}/credit", server.Visit, s.WithProvenBuyer(s.postCredit))
 	routes.Add("DELETE /api/v1/orders/{order}/credit", server.Visit, s.WithProvenBuyer(s.deleteCredit))
 	routes.Add("POST /api/v1/orders/{order}/verification", server.Visit, s.withTickets(s.postVerification))
@@ -37,6 +42,10 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("GET /o/{order}", server.Visit, sharingReads(s.orStaffLink(s.orderPage, s.withTickets(s.ticketsPage))))
 	routes.Add("GET /o/{order}/tickets/{number}", server.Visit, s.withHeldTicket(s.changeTicketPage, verifyFirst))
 	routes.Add("POST /o/{order}/tickets/{number}", server.Visit, s.withHeldTicket(s.changeTicketForm, verifyFirst))
+	routes.Add("GET /o/{order}/tickets/{number}/games", server.Visit, s.withSeasonTicket(s.gamesPage))
+	routes.Add("GET /o/{order}/tickets/{number}/games/{game}", server.Visit, s.withHeldTicket(s.changeGamePage, verifyForGames))
+	routes.Add("POST /o/{order}/tickets/{number}/games/{game}", server.Visit, s.withHeldTicket(s.changeGameForm, verifyForGames))
+	routes.Add("POST "+checkout.ForwardingPath+checkout.ActionChangeGame, server.Forwarded, s.changeGameForEdge)
 	routes.Add("POST /o/{order}/tickets/{number}/attendee", server.Visit, s.withProvenLink(s.attendeeForm))
 	routes.Add("GET /o/{order}/verify", server.Visit, s.withTickets(s.verifyPage))
 	routes.Add("POST /o/{order}/verify", server.Visit, s.withTickets(s.verifyForm))

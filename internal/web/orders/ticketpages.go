@@ -101,7 +101,9 @@ func (s *Service) addToList(p *server.PageRequest, list *page.TicketList, part p
 		if !part.isLocked {
 			shown.Name = t.Name
 			shown.Change = s.changeLink(p, part.ticketLink, t.Ticket.Ticket)
+			shown.Games = gamesLink(p, part.ticketLink, t.Ticket.Ticket)
 		}
+		shown.IsOfSeason = part.order.SeasonTicket.Number != 0
 		if len(part.order.Links) == 0 { // it counts within one order
 			shown.OneOf = t.OneOf(p.Locale)
 		}

@@ -117,6 +117,9 @@ type TicketResponse struct {
 	GooglePass string `json:"google_pass,omitempty"`
 }
 
+// friendsActions are those that a friend can have. They can resell only a game of a season ticket.
+var friendsActions = []string{"transfer", "resell", "withdraw_resale"}
+
 func (s *Service) getTickets(r *server.Request, link ticketLink) error {
 	out, err := s.ticketsResponse(r, link)
 	if err != nil {
@@ -143,7 +146,7 @@ func (s *Service) ticketsResponse(r *server.Request, link ticketLink) (TicketsRe
 		}
 		shown.Seat.PriceMinor = t.Price.AmountMinor // a friend does not see it
 		if link.only != 0 {
-			shown.Actions = slices.DeleteFunc(shown.Actions, func(name string) bool { return name != "transfer" })
+			shown.Actions = slices.DeleteFunc(shown.Actions, func(name string) bool { return !slices.Contains(friendsActions, name) })
 		}
 		shown.EmailBounced = link.only == 0 && awaitsCorrection(&link.order, t.Ticket.Ticket)
 		choices := s.choicesFor(r, link, t.Ticket.Ticket)

@@ -89,7 +89,7 @@ func (s *Service) cancelTransfer(r *server.Request, t heldTicket) error {
 }
 
 func (s *Service) returnTicket(r *server.Request, t heldTicket) error {
-	switch asCredit, err := s.asksForCredit(r, &t.link.order); {
+	switch asCredit, err := s.asksForCreditFor(r, t); {
 	case err != nil:
 		return err
 	case asCredit:

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -94,7 +95,7 @@ func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong m
 	v := page.ChangeTicketView{Frame: p.Frame, Event: present.EventHeadOn(p, t.Days), Seat: present.Seat(p, t.Ticket),
 		Action: t.link.changePath(t.Ticket), Tickets: t.link.path(""), Email: p.PostFormValue("email"), Errors: wrong,
 		CanTransfer: c.canTransfer, TransferUntil: deadline(p, spec.TransferRules()), CanReturn: c.canReturn,
-		ReturnUntil: deadline(p, spec.ResaleRules()), Returned: c.returned}
+		ReturnUntil: deadline(p, spec.ResaleRules()), Returned: c.returned, IsOfFriend: t.link.only != 0}
 	if !c.pending.ID.IsZero() {
 		v.PendingUntil = acceptDeadline(p, c.pending)
 		v.PendingTo = s.personOf(p.Request, c.pending.ID.Hold()).Email.String()
@@ -108,13 +109,14 @@ func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong m
 		v.Unsellable = outcome == holdfast.ReturnUnsellable
 		v.CanReturn = !v.Unsellable
 	}
-	if v.CanReturn || c.returned {
+	if (v.CanReturn || c.returned) && !v.IsOfFriend {
 		preview, err := s.cfg.Client.PreviewReturn(p.Context(), p.Event.Ref, t.link.order.ID, t.Seat)
 		if err != nil {
 			return err
 		}
 		v.Refund = present.Money(p, preview.AmountMinor)
 		v.Kept = present.Money(p, preview.KeptMinor)
+		v.IsPaidOutByStaff = slices.ContainsFunc(preview.Payouts, func(p holdfast.Payout) bool { return p.Method.IsManual() })
 		v.OffersCredit = preview.AmountMinor > 0 && s.offersCredit(p.Request, &t.link.order)
 	}
 	status := http.StatusOK
@@ -153,6 +155,9 @@ func (s *Service) changeTicketForm(r *server.Request, t heldTicket) error {
 	case "return":
 		err = s.returnTicket(r, t)
 		done = l.Text("Your seat is on sale again. We will refund you when it is sold.")
+		if t.link.only != 0 {
+			done = l.Text("Your seat is on sale again. If it is sold, any refund goes to the person who bought the ticket.")
+		}
 	case "withdraw-return":
 		if err = s.withdrawReturn(r, t); errors.Is(err, holdfast.SeatTaken) {
 			err = errSeatResold

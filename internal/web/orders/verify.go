@@ -187,6 +187,9 @@ func verifyFirst(r *server.Request, t heldTicket, _ error) error {
 // afterVerifying returns the page to which verifyPage leads on.
 func afterVerifying(r *server.Request, link ticketLink) string {
 	if number, err := strconv.ParseUint(r.FormValue("ticket"), 10, 8); err == nil && number != 0 {
+		if r.FormValue("games") != "" {
+			return link.gamesPath(holdfast.TicketNumber(number), "")
+		}
 		return link.changePath(holdfast.Ticket{Number: holdfast.TicketNumber(number)})
 	}
 	return link.path("")

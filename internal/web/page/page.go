@@ -53,7 +53,7 @@ var pageNames = []string{
 	"list", "show", "event", "queue", "wish", "seats", "ticketlist", "checkout", "expired", "order", "change-ticket", "accept", "holder",
 	"renewal",
 	"payment-link", "bank-transfer", "voucher-shop",
-	"verify", "change", "change-review",
+	"verify", "change", "change-review", "games",
 	"waitlist", "ballot", "find", "my-tickets", "draw", "confirm", "error",
 }
 

@@ -28,6 +28,10 @@ type ChangeTicketView struct {
 	OffersCredit bool
 	Returned     bool           // it waits for its resale, and can be taken back
 	Refund, Kept holdfast.Money // what the resale gives back, and the fees that it does not
+	// IsPaidOutByStaff says that the refund is not made online. IsOfFriend says that it goes to someone else.
+	IsPaidOutByStaff, IsOfFriend bool
+
+	Detaches bool // the page is about a game that is still on a season ticket
 }
 
 // VerifyView is the page on which a visitor who has only a link proves to hold its tickets: /o/ORDER/verify.

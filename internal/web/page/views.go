@@ -599,6 +599,8 @@ type Ticket struct {
 	// The links that add the ticket to a wallet; empty if that is not offered.
 	ApplePass, GooglePass string
 	Change                *Link    // to the page on which it is transferred or returned; may be nil
+	Games                 *Link    // to the games of a season ticket; may be nil
+	IsOfSeason            bool     // it replaces a season ticket for one game
 	Voucher               *Voucher // nil for a ticket. A voucher has no QR code
 }
 

@@ -26,7 +26,7 @@ const (
 
 // All returns all sample pages, in the order in which a buyer would see them.
 func All() []State {
-	return slices.Concat(shop(), shows(), waitingRoom(), ballots(), buying(), orders(), transfers(), vouchers(), otherPages())
+	return slices.Concat(shop(), shows(), waitingRoom(), ballots(), buying(), orders(), transfers(), seasonGames(), vouchers(), otherPages())
 }
 
 // state returns a named sample page, which is rendered by passing v to the given method of page.Pages.
