@@ -19,6 +19,8 @@ const (
 	StepSwap
 	StepSetPriceTypes
 	StepRelease
+	StepAddToBasket // its hold is BasketRequest.Basket
+	StepReleaseBasket
 )
 
 func (s Step) kind() command.Kind {
@@ -29,6 +31,10 @@ func (s Step) kind() command.Kind {
 		return command.KindFor[command.SetPriceTypes]()
 	case StepRelease:
 		return command.KindRelease
+	case StepAddToBasket:
+		return command.KindFor[command.JoinBasket]()
+	case StepReleaseBasket:
+		return command.KindFor[command.ReleaseBasket]()
 	}
 	return command.KindBeginPayment
 }

@@ -173,10 +173,8 @@ func (s *state) usesLimitOf(r *gateRequest, g holdfast.Group, p *purchaseRecord)
 	return p.Traits[holdfast.ConfirmedMailbox] == g.Trait
 }
 
-// countsOn reports whether a purchase of the show counts against the limits of e: see ticketsOnOtherDates.
-func (s *state) countsOn(e *event, p *purchaseRecord) bool {
-	return e.season == nil || s.dateOf(p.First) == e
-}
+// countsTicketsOf reports whether the tickets of a date of the show count against the limits of e: see ticketsOnOtherDates.
+func (e *event) countsTicketsOf(date *event) bool { return e.season == nil || date == e }
 
 // exceedsLimit applies the limit per person to one mailbox or card. As a hold keeps what it has when the limit is lowered, a
 // person's only order always passes.
@@ -196,11 +194,11 @@ func (m *Machine) exceedsLimit(e *event, r *gateRequest, g holdfast.Group) bool 
 		o := m.state.orders.At(r.order)
 		owned = m.state.purchaseOf(o)
 		tickets += m.state.eventOf(o).ticketCount(m.state.holds.At(o.Hold)) - r.givenUp
-		others = m.state.ticketsInPurchase(&owned, r.order)
+		others = m.state.ticketsInPurchase(e, &owned, r.order)
 	}
 	for p := range m.purchasesWithTrait(e, g) {
-		if p.First != owned.First && m.state.usesLimitOf(r, g, p) && m.state.countsOn(e, p) {
-			others += m.state.ticketsInPurchase(p, 0)
+		if p.First != owned.First && m.state.usesLimitOf(r, g, p) {
+			others += m.state.ticketsInPurchase(e, p, 0)
 		}
 	}
 	return others > 0 && tickets > e.remainingLimit(others)
@@ -214,7 +212,7 @@ func (m *Machine) exceedsTierLimit(e *event, r *gateRequest, g holdfast.Group) b
 		orders = s.ordersOfPurchase(s.orders.At(r.order))
 	}
 	for p := range m.purchasesWithTrait(e, g) {
-		if !slices.Contains(orders, p.First) && s.usesLimitOf(r, g, p) && s.countsOn(e, p) {
+		if !slices.Contains(orders, p.First) && s.usesLimitOf(r, g, p) {
 			orders = append(orders, s.ordersOfPurchase(s.orders.At(p.First))...)
 		}
 	}
@@ -227,7 +225,7 @@ func (m *Machine) exceedsTierLimit(e *event, r *gateRequest, g holdfast.Group) b
 		}
 		date := s.eventOf(o)
 		for index, t := range s.ticketsOf(o) {
-			if !ended.has(index) {
+			if !ended.has(index) && e.countsTicketsOf(date) {
 				others[date.spec.Tiers[date.units.Tier(t.Seat)].ID]++
 			}
 		}
@@ -271,12 +269,12 @@ func (m *Machine) checkTraitsOfHold(e *event, h *holdRecord, traits *holdfast.Tr
 		r.chosen = e.unitsOf(h, nil)
 		r.ending = everyTicket // an unpaid order does not count beside itself
 	}
-	outcome := m.askGate(e, r)
+	outcome := m.askGateOfCheckout(e, h, &r)
 	uses, _ := e.voucherUsesOf(h.ID)
 	for _, u := range uses {
 		if outcome == holdfast.OK && u.isOpen() && !u.Card.IsZero() {
 			r.traits[holdfast.Card] = u.Card
-			outcome = m.askGate(e, r)
+			outcome = m.askGateOfCheckout(e, h, &r)
 		}
 	}
 	return outcome

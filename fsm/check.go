@@ -30,6 +30,7 @@ func (m *Machine) Check() []Violation {
 	c.checkSeasons()
 	c.checkPurchases()
 	c.checkSeasonGames()
+	c.checkBaskets()
 	c.checkDedupTable()
 	c.require(c.state.audit.IndexesAreRight(), RuleIndex, "the indexes of the audit log are wrong")
 	c.checkBallots()

@@ -158,6 +158,9 @@ func (c *checker) checkCodeAndTurn(e *event, slot holdSlot, units []holdfast.Sea
 func (c *checker) exchangeOf(h *holdRecord) (orderSlot, ticketSet) {
 	if h.State == holdfast.HoldSold {
 		made := c.state.changeThatMade(c.state.orders.At(h.Order))
+		if made.IsOfBasket {
+			return 0, noTickets
+		}
 		return made.Origin, made.Tickets
 	}
 	r, _ := c.pendingChangeOf(h.ID)

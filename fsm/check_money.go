@@ -146,7 +146,7 @@ func (c *checker) checkOrderMoney() {
 		if o.Payment != 0 && c.state.payments.Has(o.Payment) && c.state.payments.At(o.Payment).Order == slot {
 			state = c.state.payments.At(o.Payment).State
 		}
-		paid := hasPaymentRules && o.Kind == holdfast.SoldByPayment
+		paid := hasPaymentRules && o.hasPaymentRef()
 		ok := false
 		switch o.State {
 		case holdfast.OrderCapturing:

@@ -76,7 +76,7 @@ func (c *checker) checkExchangesOf(o *orderRecord, details *orderDetails) {
 	replaced := noTickets
 	passedMinor := int64(0)
 	for made := range s.changes.Backward(p.Changes) {
-		if made.Origin == s.slotOf(o) {
+		if made.Origin == s.slotOf(o) && !made.IsOfBasket {
 			c.require(!replaced.overlaps(made.Tickets), RulePurchase, "a ticket of %s has two successors", id)
 			replaced.add(made.Tickets)
 			passedMinor += s.creditOf(s.orders.At(made.Order))
@@ -130,8 +130,8 @@ func (c *checker) checkFundsOf(o *orderRecord, details *orderDetails) {
 	if o.Payment != 0 {
 		found += s.payments.At(o.Payment).ChargedBack - s.payments.At(o.Payment).ChargebackLoss
 	}
-	if found != b.PaidMinor {
-		c.require(false, RuleMoney, "%s was paid %d, but its purchase accounts for %d", s.idOf(o), b.PaidMinor, found)
+	if paid := s.paidFor(o, details); found != paid {
+		c.require(false, RuleMoney, "%s was paid %d, but its purchase accounts for %d", s.idOf(o), paid, found)
 	}
 }
 

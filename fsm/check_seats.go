@@ -193,7 +193,7 @@ func (c *checker) checkOrders() {
 		c.require(c.state.holds.Has(o.Hold) && c.state.holds.At(o.Hold).Order == slot, RuleHold,
 			"order %d has the hold in slot %d, which has another order", slot, o.Hold)
 		c.require(o.Kind.Valid(), RuleHold, "order %d has the unknown kind %d", slot, o.Kind)
-		if o.Kind == holdfast.SoldByPayment {
+		if o.hasPaymentRef() {
 			found := c.findOrderByPayment(o.ref())
 			c.require(found == slot, RulePayment, "payment %q belongs to order %d, but the index says %d",
 				o.ref(), slot, found)

@@ -15,7 +15,7 @@
 //
 // # Purchases
 //
-// An order is one sale for one date. An exchange or a later add-on adds another order to the same purchase, which has the
+// An order is one sale for one date. A basket, an exchange or a later add-on adds another order to the same purchase, which has the
 // buyer, the cards, the payments and the refunds of them all: see purchase.go.
 //
 // # Time
@@ -54,6 +54,7 @@
 //	renewal    first rights: the seats that are reserved for the holders of another event, and their claims
 //	buyer      personal data, the limit per person, the review of bots, bans
 //	hold       reserving seats, expiry, wishes, codes; hold_gate.go decides who may buy what, at which price
+//	basket     holds on several dates of a show that one payment buys
 //	payment    the checkout, Sell, links, manual and unmatched payments, disputes, balances, the outbox, accounts
 //	order      the box office, the cash report, exchanges, reseating, the ledger, receipts, history, emails
 //	import     tickets that were sold elsewhere: jobs, their seats, their holders, their preview and undoing

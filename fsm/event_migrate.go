@@ -443,6 +443,7 @@ type recordSlots struct {
 	payments  container.NewSlots[paymentSlot]
 	effects   container.NewSlots[effectSlot]
 	purchases container.NewSlots[purchaseSlot]
+	baskets   container.NewSlots[basketSlot]
 	promos    container.NewSlots[promoSlot]
 	persons   container.NewSlots[personSlot]
 }
@@ -509,6 +510,7 @@ func (c *eventCopy) copyRecords() {
 		x.NotBefore = c.convertTime(x.NotBefore)
 		return renumber(&x.Event)
 	})
+	c.baskets = container.CopySlab(&to.baskets, &from.baskets, func(r *basketRecord) bool { return renumber(&r.Event) })
 	c.promos = container.CopySlab(&to.promos, &from.promos, func(p *promoRecord) bool { return renumber(&p.Event) })
 }
 

@@ -214,7 +214,7 @@ func TestMigrationKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
 		events images holds orders orderDetails tickets entries receiptLines tenderShares transfers history refunds orderPayments voucherCharges notes
 		purchases pending changes cards credits
-		buyers waitlist payments effects emailTopics promos accessCodes persons chunks requestOutcomes recordsDerived
+		buyers baskets waitlist payments effects emailTopics promos accessCodes persons chunks requestOutcomes recordsDerived
 		buyerSweepCursor paymentSweepCursor effectSweepCursor`)
 	for field := range reflect.TypeFor[eventRecords]().Fields() {
 		if !slices.Contains(known, field.Name) {

@@ -28,6 +28,7 @@ var withoutLaterFields = strings.NewReplacer(
 	" Season:{Games:[] Allocation:}", "", " Season:<nil>", "", " PriceClass:", "",
 	" Games:[] Seasons:[] SeasonSeats:{Available:0 Held:0 Paying:0 Sold:0 Blocked:0}", "",
 	" SeasonTicket:"+holdfast.TicketID{}.String(), "", fmt.Sprintf(" Game:%+v", holdfast.GameVersion{}), "",
+	" SoldTogether:false", "", " Basket:[]", "",
 	" DonationMinor:0", "", " DonatedMinor:0", "", " Donations:{MaxMinor:0 Purpose:}", "",
 	" Vouchers:{Enabled:false ValidMonths:0}", "", " Voucher:<nil>", "",
 	" Voucher:"+holdfast.TicketID{}.String()+" VoucherUse:"+fmt.Sprint(holdfast.VoucherUseID{}), "",

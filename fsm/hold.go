@@ -195,7 +195,7 @@ func (m *Machine) extend(c *command.Extend) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// release gives back the units of an open hold.
+// release gives back the units of an open hold. The other holds of its basket stay.
 func (m *Machine) release(c *command.Release) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -213,6 +213,7 @@ func (m *Machine) release(c *command.Release) holdfast.Outcome {
 	if c.CoolDown {
 		m.coolDownAfterRelease(e, &h, m.chooserOf(&h))
 	}
+	m.leaveBasket(e, slot)
 	m.endHold(slot, holdfast.HoldReleased)
 	return holdfast.OK
 }

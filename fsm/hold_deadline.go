@@ -24,13 +24,14 @@ func (m *Machine) shortenIfOnCredit(e *event, slot holdSlot) {
 	m.setDeadlines(slot, min(short, h.Deadline), max(h.Deadline, h.UsualDeadline))
 }
 
-// setDeadlines gives a hold a deadline, and remembers the usual one if that is later.
+// setDeadlines gives a hold and its basket a deadline, and remembers the usual one if that is later.
 func (m *Machine) setDeadlines(slot holdSlot, deadline, usual holdfast.Clock) {
 	m.setDeadline(slot, deadline)
 	if usual <= deadline {
 		usual = 0
 	}
 	m.state.holds.Edit(slot).UsualDeadline = usual
+	m.alignBasket(slot)
 }
 
 // startPayWindow sets the deadline of a hold whose first payment attempt has begun.
@@ -50,7 +51,13 @@ func (m *Machine) startPayWindow(e *event, slot holdSlot, windowMs uint32) {
 
 // mustHurry reports whether there is a reason to shorten the time of a hold.
 func (m *Machine) mustHurry(e *event, h *holdRecord) bool {
-	return h.Attempt > 0 && m.isOversubscribed(e) || m.ticketsOnCredit(e, h.Network) > 0
+	return m.anyInBasket(e, h, func(m *Machine, e *event, h *holdRecord) bool {
+		return h.Attempt > 0 && m.isOversubscribed(e) || m.isOnCredit(e, h)
+	})
+}
+
+func (m *Machine) isOnCredit(e *event, h *holdRecord) bool {
+	return m.ticketsOnCredit(e, h.Network) > 0
 }
 
 // isOversubscribed reports whether the people who wait for a date will probably want more tickets than it has available.
@@ -89,7 +96,7 @@ func (m *Machine) resumePayment(payment paymentSlot) bool {
 	p := m.state.payments.At(payment)
 	slot := m.findHold(p.Hold)
 	h := m.state.holds.At(slot)
-	if p.Effect == 0 || !m.hasTimeWithheld(payment) || m.ticketsOnCredit(m.state.events[h.Event], h.Network) > 0 {
+	if p.Effect == 0 || !m.hasTimeWithheld(payment) || m.anyInBasket(m.state.events[h.Event], h, (*Machine).isOnCredit) {
 		return false
 	}
 	m.dropEffect(p.Effect)
@@ -114,10 +121,14 @@ func (m *Machine) checkExtension(e *event, h *holdRecord, buyer holdfast.BuyerID
 	switch {
 	case outcome != holdfast.OK && !(outcome == holdfast.HoldInPayment && h.isShortPayment()):
 		return outcome
-	case h.Extended, e.rules.NoExtension && !h.isShortPayment(), m.ticketsOnCredit(e, h.Network) > 0:
+	case h.Extended, m.anyInBasket(e, h, (*Machine).forbidsExtension):
 		return holdfast.HoldNotExtendable
 	}
 	return holdfast.OK
+}
+
+func (m *Machine) forbidsExtension(e *event, h *holdRecord) bool {
+	return e.rules.NoExtension && !h.isShortPayment() || m.isOnCredit(e, h)
 }
 
 // extendDeadline adds the extension to a hold. In a payment it adds no more than the rest of the pay window.

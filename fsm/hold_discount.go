@@ -42,13 +42,15 @@ func (e *event) reductionOf(d holdfast.Discount, priceMinor int64) eventspec.Pro
 
 // discountedQuote returns the bill of an unsold hold by the event's current rules.
 func (e *event) discountedQuote(h *holdRecord, d holdfast.Discount) eventspec.Quote {
-	basket := e.basketOf(h)
-	reduction := e.reductionOf(d, basket.PriceMinor)
-	rules := &e.paymentRules
-	if d.WithoutFees {
+	return e.quoteWith(&e.paymentRules, h, e.reductionOf(d, h.Amount), d.WithoutFees)
+}
+
+// quoteWith returns the bill of an unsold hold by some rules.
+func (e *event) quoteWith(rules *eventspec.PaymentRules, h *holdRecord, reduction eventspec.Promo, withoutFees bool) eventspec.Quote {
+	if withoutFees {
 		rules = rules.WithoutFees()
 	}
-	quote := rules.Quote(basket, &reduction)
+	quote := rules.Quote(e.basketOf(h), &reduction)
 	quote.DonationMinor = e.donationOf(h)
 	quote.TotalMinor += quote.DonationMinor
 	return quote

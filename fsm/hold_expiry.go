@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/invariant"
 )
@@ -22,9 +24,13 @@ func (m *Machine) expireHolds() {
 	m.dueHolds = m.holdTimers.Due(now, m.dueHolds[:0], func(slot holdSlot) [16]byte {
 		return m.state.holds.At(slot).ID
 	})
+	if len(m.basketByHold) > 0 {
+		m.dueHolds = slices.DeleteFunc(m.dueHolds, m.followsInBasket)
+	}
 	for _, slot := range m.dueHolds {
 		if m.state.pausedAfterRestore {
 			m.setDeadline(slot, now+clockFromMs(suspendedHoldExtensionMs))
+			m.alignBasket(slot)
 			continue
 		}
 		if m.awaitsItsEmail(slot) {
@@ -62,6 +68,7 @@ func (m *Machine) beginGrace(slot holdSlot) {
 	}
 	m.setDeadline(slot, h.Deadline.Add(holdfast.PaymentGracePeriod))
 	m.state.holds.Edit(slot).State = holdfast.HoldClosing
+	m.alignBasket(slot)
 	if payment != 0 && !m.state.payments.At(payment).costsNothing() {
 		m.enqueueEffect(payment, holdfast.EffectCheckStatus, true)
 	}
@@ -81,6 +88,7 @@ func (m *Machine) endGrace(slot holdSlot) {
 	h := m.state.holds.Edit(slot)
 	h.State = holdfast.HoldCancelling
 	h.Deadline = 0
+	m.alignBasket(slot)
 	m.dropEffect(m.state.payments.At(payment).Effect)
 	m.enqueueEffect(payment, holdfast.EffectVoid, true)
 }
@@ -89,6 +97,12 @@ func (m *Machine) endGrace(slot holdSlot) {
 // hold, so that a buyer cannot keep seats forever by holding them again and again.
 func (m *Machine) expireHold(slot holdSlot) {
 	h := *m.state.holds.At(slot)
+	if m.isInBasket(h.ID) {
+		for _, d := range m.dissolveBasket(h.ID) {
+			m.expireHold(d.slot)
+		}
+		return
+	}
 	chooser := m.chooserOf(&h)
 	m.endHold(slot, holdfast.HoldExpired)
 	m.expiredHoldCount++

@@ -80,11 +80,17 @@ func (m *Machine) unlinkHold(slot holdSlot) {
 }
 
 // endHold releases the hold's seats and deletes its record. It stores endReason in state.endedHolds, so that the answer to
-// a later command can say why the hold is gone.
+// a later command can say why the hold is gone. The other holds of its basket end too.
 func (m *Machine) endHold(slot holdSlot, endReason holdfast.Outcome) {
 	h := *m.state.holds.At(slot)
 	if h.ID.IsReservation() {
 		m.endReservation(slot)
+		return
+	}
+	if m.isInBasket(h.ID) {
+		for _, d := range m.dissolveBasket(h.ID) {
+			m.endHold(d.slot, endReason)
+		}
 		return
 	}
 	from, _ := unitStateFor(h.State)

@@ -36,7 +36,8 @@ type machineDerived struct {
 	personByOfferedTo          container.Index[personSlot]      // the personal data of a waitlist's offer, by its mailbox
 	waitlistByOffer            map[holdfast.HoldID]waitlistSlot // the entries that have an email address
 	pendingChanges             map[holdfast.HoldID]pendingSlot  // the change that a hold is for
-	resales                    map[resaleSeat]orderSlot         // the order that has returned a seat, and waits for its refund
+	basketByHold               map[holdfast.HoldID]basketSlot
+	resales                    map[resaleSeat]orderSlot // the order that has returned a seat, and waits for its refund
 
 	holdTimers      container.Wheel[holdSlot]           // the deadlines of holds
 	sessionTimers   container.Wheel[buyerSlot]          // expiry timers of sessions and kept turns: see queue_session.go
@@ -199,6 +200,7 @@ func (m *Machine) clearDerived() {
 	m.orderByProviderPaymentID = container.NewIndex[orderSlot](s.orders.Len(), nil)
 	m.orderByCode = container.NewIndex[orderSlot](s.orders.Len(), nil)
 	m.waitlistByOffer = map[holdfast.HoldID]waitlistSlot{}
+	m.basketByHold = map[holdfast.HoldID]basketSlot{}
 	m.pendingChanges = map[holdfast.HoldID]pendingSlot{}
 	m.paymentByAttempt = container.NewIndex[paymentSlot](s.payments.Len(), nil)
 	m.effectByID = container.NewIndex[effectSlot](s.effects.Len(), nil)
@@ -325,6 +327,9 @@ func (m *Machine) rebuildHolds(added *recordSlots) {
 			s.holds.Edit(slot).UsesCode = usesCode
 		}
 	}
+	for slot, r := range container.Among(&s.baskets, added.baskets) {
+		m.basketByHold[r.Hold] = slot
+	}
 }
 
 func (m *Machine) rebuildOrders(added *recordSlots) {
@@ -334,7 +339,7 @@ func (m *Machine) rebuildOrders(added *recordSlots) {
 		e.orders = append(e.orders, slot)
 		s.putOrderInto(&e.problems, slot)
 		m.indexOrderCode(slot)
-		if o.Kind == holdfast.SoldByPayment {
+		if o.hasPaymentRef() {
 			m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 		}
 		if o.Details != 0 {

@@ -23,6 +23,7 @@ type (
 	paymentSlot     uint32             // in state.payments
 	effectSlot      uint32             // in state.effects
 	promoSlot       uint32             // in state.promos
+	basketSlot      uint32             // in state.baskets
 	personSlot      uint32             // in state.persons
 	chunkSlot       uint32             // in a chunkTable
 	scanSlot        uint32             // in event.scans

@@ -83,6 +83,7 @@ type eventRecords struct {
 	orderPayments  container.Chains[orderPayment]
 	voucherCharges container.Chains[voucherCharge]
 	buyers         container.Slab[buyerSlot, buyerRecord]
+	baskets        container.Slab[basketSlot, basketRecord]
 	waitlist       container.Slab[waitlistSlot, waitlistEntry]
 
 	purchases container.Slab[purchaseSlot, purchaseRecord] // only for orders that need them
@@ -164,6 +165,7 @@ func (s *eventRecords) freezeRecords(pin *container.Pin, events []*event) eventR
 	view.payments = container.FreezeSlab(&s.payments, pin)
 	view.effects = container.FreezeSlab(&s.effects, pin)
 	view.emailTopics = container.FreezeChains(&s.emailTopics, pin)
+	view.baskets = container.FreezeSlab(&s.baskets, pin)
 	view.promos = container.FreezeSlab(&s.promos, pin)
 	view.persons = container.FreezeSlab(&s.persons, pin)
 	view.chunks = container.FreezeSlab(&s.chunks, pin)

@@ -44,6 +44,7 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 	} else {
 		m.applyPlan(e, slot)
 		m.setDeadline(slot, max(deadline, m.state.holds.At(slot).Deadline))
+		m.alignBasket(slot)
 	}
 	m.state.holds.Edit(slot).TermsVersion = 0
 	m.setDonation(slot, c.Donation)

@@ -64,7 +64,7 @@ func (s *state) addSaleToCashReport(o *orderRecord, details *orderDetails, add f
 	counts := s.countsOfSale(o, new(s.saleEntry(o, details)))
 	sale := view.CashierTotal{Cashier: e.cashier(o.Cashier), By: o.Kind.String(), Orders: int(counts.Orders),
 		Tickets: int(counts.Tickets), SoldMinor: s.tendersOfSale(o, details)[o.tenderAtSale()]}
-	if minor, _ := s.paidByVouchers(details); minor == details.Quote.TotalMinor && minor > 0 {
+	if minor := s.voucherShareOf(o, details); minor == details.Quote.TotalMinor && minor > 0 {
 		sale.By = holdfast.ByVoucher.String()
 		sale.SoldMinor = minor
 	} else if minor > 0 {

@@ -13,7 +13,7 @@ func (s *state) countsEveryOrder() bool { return s.clusterVersion < 2 }
 // countsOfSale is countsOf for an order's first sale, which counts the order too. A payment after a failed one is a sale again.
 func (s *state) countsOfSale(o *orderRecord, sale *entryRecord) orderindex.Sum {
 	counts := s.countsOf(o, sale)
-	if s.countsEveryOrder() || o.Kind != holdfast.SoldElsewhere && s.beginsPurchase(o) {
+	if s.countsEveryOrder() || o.Kind != holdfast.SoldElsewhere && (s.beginsPurchase(o) || s.isOfBasket(o)) {
 		counts.Orders = 1
 	}
 	return counts

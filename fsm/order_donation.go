@@ -23,7 +23,8 @@ func (e *event) checkDonation(donation holdfast.ChosenPrice) holdfast.Outcome {
 
 func (m *Machine) setDonation(slot holdSlot, donation holdfast.ChosenPrice) {
 	if donation.IsSet {
-		m.state.holds.Edit(slot).DonationMinor = donation.AmountMinor
+		first := m.findHold(m.firstOfBasket(m.state.holds.At(slot).ID))
+		m.state.holds.Edit(first).DonationMinor = donation.AmountMinor
 	}
 }
 

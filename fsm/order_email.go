@@ -135,10 +135,14 @@ func (m *Machine) changeBuyersAddress(order orderSlot, mail holdfast.EmailHash) 
 
 // reasonToEmailAgain returns the email that describes an order as it is now.
 func (s *state) reasonToEmailAgain(e *event, o *orderRecord) holdfast.NotificationReason {
+	payment := o.Payment
+	if s.isOfBasket(o) {
+		payment = s.paymentOf(s.purchaseOf(o).First)
+	}
 	switch {
 	case e.spec.Status == eventspec.StatusCancelled:
 		return holdfast.NotificationEventCancelled
-	case o.Payment != 0 && s.payments.At(o.Payment).hasDispute(holdfast.DisputeLost):
+	case payment != 0 && s.payments.At(payment).hasDispute(holdfast.DisputeLost):
 		return holdfast.NotificationDisputeLost
 	case s.isDisputed(o):
 		return holdfast.NotificationDisputed

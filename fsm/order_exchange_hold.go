@@ -175,6 +175,9 @@ func (m *Machine) accessCodeOfPurchase(e *event, order orderSlot) accesscode.Slo
 	var used accesscode.Slot
 	for ; order != 0 && used == 0; order = s.changeThatMade(s.orders.At(order)).Origin {
 		used = m.accessCodeOf(s.orders.At(order).Hold)
+		if s.isOfBasket(s.orders.At(order)) { // it has passed a gate of its own
+			break
+		}
 	}
 	if used == 0 {
 		return 0

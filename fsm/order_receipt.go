@@ -208,7 +208,7 @@ func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryR
 // addPaymentsToReceipt sets what the receipt of a sale says about its payment.
 func (s *state) addPaymentsToReceipt(o *orderRecord, r *holdfast.Receipt) {
 	details := s.detailsOf(o)
-	r.CreditMinor = min(s.creditOf(o), details.Quote.TotalMinor)
+	r.CreditMinor = min(s.exchangeCreditOf(o), details.Quote.TotalMinor)
 	byTransfer := o.Kind == holdfast.SoldByTransfer
 	if (o.Kind.ByStaff() || byTransfer) && s.methodOf(o, &details).IsManual() {
 		r.Method = s.methodOf(o, &details)

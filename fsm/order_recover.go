@@ -176,7 +176,9 @@ func (m *Machine) recoverSale(e *event, c *command.ReportUnmatchedPayment) bool 
 
 	person := m.state.personAt(m.findPerson(c.Hold), c.Hold)
 	for _, slot := range ended {
-		m.endHold(slot, holdfast.HoldExpired)
+		if m.state.holds.Has(slot) { // it may have ended with its basket
+			m.endHold(slot, holdfast.HoldExpired)
+		}
 	}
 	m.dropOfferOf(c.Hold)
 	slot := m.holdLostSale(e, c.Hold, &bought)

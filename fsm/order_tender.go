@@ -67,9 +67,9 @@ func (o *orderRecord) tenderAtSale() holdfast.Tender {
 func (s *state) tendersOf(o *orderRecord, entry *entryRecord, minor int64) (parts tenderSums) {
 	switch entry.Kind {
 	case holdfast.LedgerSale:
-		credit := min(s.creditOf(o), minor) // the old order's credit note has refunded the rest
+		credit := min(s.exchangeCreditOf(o), minor) // the old order's credit note has refunded the rest
 		parts[holdfast.TenderExchange] = credit
-		parts[holdfast.TenderVoucher], _ = s.paidByVouchers(new(s.detailsOf(o)))
+		parts[holdfast.TenderVoucher] = s.voucherShareOf(o, new(s.detailsOf(o)))
 		parts[o.tenderAtSale()] += minor - credit - parts[holdfast.TenderVoucher]
 	case holdfast.LedgerRefund, holdfast.LedgerExchange, holdfast.LedgerInvoiceCancelled:
 		for t, back := range entry.Tenders {

@@ -130,8 +130,8 @@ func (s *state) exchangedOf(details *orderDetails) (minor int64) {
 
 // balanceOf adds up an order's money. refunds are its refundViews.
 func (s *state) balanceOf(o *orderRecord, details *orderDetails, refunds []holdfast.Refund) holdfast.Balance {
-	b := holdfast.Balance{TotalMinor: details.worth(), KeptMinor: details.Kept.minor(), PaidMinor: s.paidFor(o, details),
-		DonationMinor: details.DonationMinor, CreditMinor: s.creditOf(o), DueMinor: s.invoiceDue(o, details),
+	b := holdfast.Balance{TotalMinor: details.worth(), KeptMinor: details.Kept.minor(), PaidMinor: s.paidFor(o, details) + s.paidThroughBasket(o),
+		DonationMinor: details.DonationMinor, CreditMinor: s.exchangeCreditOf(o), DueMinor: s.invoiceDue(o, details),
 		ExchangedMinor: s.exchangedOf(details), UnassignedMinor: details.UnassignedMinor}
 	if o.State == holdfast.OrderUnpaid {
 		b.DueMinor = b.TotalMinor
@@ -178,7 +178,7 @@ func (s *state) statusOf(o *orderRecord, details *orderDetails, b *holdfast.Bala
 		return holdfast.StatusPaid
 	case o.State == holdfast.OrderExchanged:
 		return holdfast.StatusExchanged
-	case s.methodOf(o, details) == 0 && b.CreditMinor == 0 && details.Quote.TotalMinor > 0:
+	case s.methodOf(o, details) == 0 && s.creditOf(o) == 0 && details.Quote.TotalMinor > 0:
 		return holdfast.StatusCancelled
 	}
 	return holdfast.StatusRefunded

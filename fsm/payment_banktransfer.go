@@ -71,7 +71,7 @@ func (e *event) endOfDayMs(day int32) int64 { return int64(day+1)*transferDayMs 
 // offersBankTransfer reports whether the buyer of an open hold may keep its seats for days without paying.
 func (m *Machine) offersBankTransfer(e *event, h *holdRecord) bool {
 	s := &m.state
-	if !e.paymentRules.BankTransfer || e.spec.Seller.IBAN() == "" || e.spec.Seller.Name == "" {
+	if !e.paymentRules.BankTransfer || e.spec.Seller.IBAN() == "" || e.spec.Seller.Name == "" || m.isInBasket(h.ID) {
 		return false
 	}
 	canConfirm := s.hasEmailWorker && eventspec.ReachesOutside(e.spec.Organization)

@@ -41,9 +41,11 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		return holdfast.HoldAlreadySold
 	case expected != nil && (c.Promo != holdfast.PromoCode{} || !expected.allowsCard()):
 		return expected.refusalOfChange()
+	case m.isInBasket(h.ID) && m.checkCheckoutOf(h) != holdfast.OK:
+		return m.checkCheckoutOf(h)
 	case !repeated && c.Attempt != h.Attempt+1:
 		return holdfast.AttemptStale
-	case !e.paymentRules.Enabled() && (h.Amount == 0 || c.Amount != e.money(h.Amount)):
+	case !e.paymentRules.Enabled() && (c.Amount.AmountMinor == 0 || c.Amount != e.money(m.plainPrice(h))):
 		return holdfast.AmountMismatch
 	// The command repeats a payment attempt, but the hold is no longer in payment, so that attempt must have been
 	// cancelled.
@@ -86,6 +88,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		}
 		m.startPayWindow(e, slot, windowMs)
 	}
+	m.alignBasket(slot)
 	return holdfast.OK
 }
 
@@ -109,6 +112,11 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 	}
 	switch o := m.checkMayChange(m.state.holds.At(slot), c.Buyer); o {
 	case holdfast.HoldInPayment:
+		if m.followsInBasket(slot) {
+			first := m.basketOf(c.Hold)[0]
+			e = first.date
+			slot = first.slot
+		}
 		m.cancelAttempt(e, slot)
 	case holdfast.OK, holdfast.HoldHasPaymentLink, holdfast.HoldAwaitsTransfer: // no payment is in progress
 	default:
@@ -133,6 +141,7 @@ func (m *Machine) cancelAttempt(e *event, slot holdSlot) {
 		m.abandonAttempt(&h)
 		m.transitionUnits(e, slot, holdfast.Paying, holdfast.Held)
 		m.state.holds.Edit(slot).State = holdfast.HoldHeld
+		m.alignBasket(slot)
 	default:
 		m.expireHold(slot)
 	}
@@ -146,7 +155,7 @@ func (m *Machine) checkAttempt(
 	current := m.currentPayment(h)
 	promo := (*eventspec.Promo)(nil)
 	if c.Promo != (holdfast.PromoCode{}) {
-		promo = e.paymentRules.Promo(c.Promo)
+		promo = m.dateOfPromo(e, h, c.Promo).paymentRules.Promo(c.Promo)
 	}
 	quote = m.quote(e, h, holdfast.Discount{Promo: c.Promo})
 	if repeated && current != 0 {
@@ -167,6 +176,8 @@ func (m *Machine) checkAttempt(
 		return quote, holdfast.AmountTooSmall
 	case promoValid && charge > 0 && charge < quote.TotalMinor && c.Capture != holdfast.CaptureAutomatic:
 		return quote, holdfast.VoucherNotAccepted
+	case promoValid && charge > 0 && c.Capture != holdfast.CaptureAutomatic && m.isInBasket(h.ID):
+		return quote, holdfast.NotForBasket
 	case !promoValid:
 		return quote, holdfast.PromoUnknown
 	case promo != nil && h.State != holdfast.HoldSold && !m.canUsePromo(e, promo, m.countsPromo(current, c.Promo)):
@@ -184,6 +195,7 @@ func (e *event) smallestCharge() int64 {
 
 // The quote method returns the price of a hold. If the hold is already an order whose charge failed, it returns the
 // amount that is still to be paid. For a change, that is the difference. An expected payment has its own price.
+// For a hold in a basket, it returns only the total of that.
 func (m *Machine) quote(e *event, h *holdRecord, discount holdfast.Discount) eventspec.Quote {
 	if h.State == holdfast.HoldSold {
 		remaining := m.state.detailsOf(m.state.orders.At(h.Order)).RemainingMinor
@@ -196,11 +208,17 @@ func (m *Machine) quote(e *event, h *holdRecord, discount holdfast.Discount) eve
 		plan, _ := m.planChangeOfHold(e, h, r)
 		return eventspec.Quote{SeatsMinor: max(plan.difference(), 0), TotalMinor: max(plan.difference(), 0)}
 	}
+	if m.isInBasket(h.ID) {
+		return sumOfQuotes(m.priceBasket(m.basketOf(h.ID), discount))
+	}
 	return e.discountedQuote(h, discount)
 }
 
 // currentQuote returns the price of the hold's payment in progress, or else its price without a promotion code.
 func (m *Machine) currentQuote(e *event, h *holdRecord) eventspec.Quote {
+	if m.isInBasket(h.ID) {
+		return m.partOfBasket(h)
+	}
 	if payment := m.currentPayment(h); payment != 0 {
 		return m.state.payments.At(payment).Quote
 	}
@@ -247,8 +265,9 @@ func (m *Machine) beginAttempt(e *event, slot holdSlot, c *command.BeginPayment,
 		p.Promo = c.Promo
 	}
 	p.VoucherMinor = m.state.voucherPart(&h, quote.TotalMinor)
-	// A late payment changes no order, and its vouchers are released.
-	if p.Capture == holdfast.CaptureAutomatic && !m.isForChange(h.ID) && p.VoucherMinor == 0 {
+	m.fixQuotes(h.ID, c.Promo)
+	// A late payment changes no order and buys no basket, and its vouchers are released.
+	if p.Capture == holdfast.CaptureAutomatic && !m.isForChange(h.ID) && !m.isInBasket(h.ID) && p.VoucherMinor == 0 {
 		seats, hasPrices := e.encodeSeats(e.unitsOf(&h, nil))
 		p.Seats = putChunks(&m.state.chunks, seats)
 		p.HasPrices = hasPrices

@@ -73,6 +73,9 @@ func (m *Machine) planPaymentLink(e *event, h *holdRecord, c *command.SendPaymen
 	if outcome := m.checkMayChange(h, h.ID.StaffBuyer()); outcome != holdfast.OK {
 		return link, outcome
 	}
+	if m.isInBasket(h.ID) {
+		return link, holdfast.NotForBasket
+	}
 	if outcome := m.checkPromo(e, c.Discount.Promo, 0); outcome != holdfast.OK {
 		return link, outcome
 	}

@@ -31,6 +31,9 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	if m.isForChange(h.ID) {
 		return m.sellChange(e, slot, payment, c)
 	}
+	if o := m.checkCheckoutOf(h); o != holdfast.OK {
+		return o
+	}
 	if o := m.checkSale(e, h, c, payment); o != holdfast.OK {
 		return o
 	}
@@ -92,7 +95,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment pa
 	// below, which causes the money to be refunded.
 	costsNothing := payment != 0 && m.state.payments.At(payment).costsNothing() &&
 		m.state.payments.At(payment).Captured == 0
-	promo := m.checkPromo(e, c.Promo, payment)
+	promo := m.checkPromo(m.dateOfPromo(e, h, c.Promo), c.Promo, payment)
 	promoValid := promo != holdfast.PromoUnknown
 	total := m.saleTotal(e, h, payment, c)
 	due := total
@@ -104,6 +107,8 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment pa
 		return holdfast.HoldInPayment
 	case paidSale && (!inPayment || c.Attempt != h.Attempt):
 		return holdfast.AttemptStale
+	case c.SaleKind == holdfast.SoldByInvoice && m.isInBasket(h.ID):
+		return holdfast.NotForBasket
 	case e.donationOf(h) > 0 && (c.SaleKind == holdfast.SoldByInvoice || c.SaleKind == holdfast.SoldComplimentary):
 		return holdfast.DonationNotAllowed
 	case promoValid && c.Amount != e.money(due):
@@ -138,16 +143,23 @@ func (m *Machine) saleTotal(e *event, h *holdRecord, payment paymentSlot, c *com
 		total := m.quote(e, h, c.Discount()).TotalMinor
 		return total - m.state.voucherPart(h, total)
 	}
-	return h.Amount
+	return m.plainPrice(h)
 }
 
 // sellPaid turns a hold into an order once its payment is authorised or, for methods that charge immediately, captured.
 func (m *Machine) sellPaid(e *event, slot holdSlot, payment paymentSlot, ref string) {
 	m.attachRef(payment, ref)
 	p := m.state.payments.At(payment)
+	basket := m.beginBasketSale(p.Hold, holdfast.Discount{})
+	if basket != nil {
+		p = new(*p)
+		p.Quote = basket.quotes[0]
+	}
 	order := m.makePaidOrder(e, slot, p, ref)
+	m.sellRestOfBasket(basket, order, true)
 	m.attachPaymentToOrder(order, payment)
 	m.record(order, changeSold.of(noTickets, 0))
+	m.announceBasket(basket)
 }
 
 // replacePayment attaches another payment to an order whose capture failed.
@@ -212,6 +224,7 @@ func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlo
 	details := orderDetails{Quote: m.quote(e, &h, c.Discount()), Promo: c.Promo}
 	address := c.EmailHash
 	voucherMinor := m.state.voucherPart(&h, details.Quote.TotalMinor)
+	basket := m.beginBasketSale(h.ID, c.Discount())
 	var traits holdfast.Traits
 	if c.SaleKind.ByStaff() {
 		o.Cashier = m.state.cashierNumber(e, m.author)
@@ -235,6 +248,9 @@ func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlo
 		m.incrementPromo(e.index, c.Promo)
 		o.CountsPromo = true
 	}
+	if basket != nil {
+		details.Quote = basket.quotes[0]
+	}
 	m.state.payByVouchers(e, h.ID, voucherMinor, &details)
 	isInvoice := c.SaleKind.ByStaff() && c.InvoiceOpen && details.Quote.TotalMinor > voucherMinor
 	if isInvoice {
@@ -245,12 +261,14 @@ func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlo
 	}
 	o.Purchase = m.beginPurchase(e, address, traits)
 	order := m.makeOrder(e, slot, o, details, c.Payment)
+	m.sellRestOfBasket(basket, order, false)
 	kind := changeSold
 	if isInvoice {
 		m.updateAttention(order)
 		kind = changeInvoiced
 	}
 	m.record(order, kind.of(noTickets, 0))
+	m.announceBasket(basket)
 }
 
 func detailsFromPayment(p *paymentRecord) orderDetails {
@@ -320,6 +338,9 @@ func (m *Machine) checkRepeatedSale(e *event, h *holdRecord, c *command.Sell) ho
 	details := m.state.detailsOf(order)
 	voucherMinor, _ := m.state.paidByVouchers(&details)
 	total := details.Quote.TotalMinor - voucherMinor
+	for _, other := range m.state.restOfBasket(order) {
+		total += m.state.detailsOf(m.state.orders.At(other)).Quote.TotalMinor
+	}
 	isSameKind := c.SaleKind == order.Kind || c.SaleKind == holdfast.SoldWithoutCharge && order.Kind == holdfast.SoldByVoucher
 	if order.Payment != 0 {
 		total = m.state.payments.At(order.Payment).chargeMinor()
@@ -348,7 +369,7 @@ func (m *Machine) addOrder(e *event, o orderRecord) orderSlot {
 	o.Person = m.personForOrder(m.state.holds.At(o.Hold).ID)
 	slot := m.state.orders.Add(o)
 	m.indexOrderCode(slot)
-	if o.Kind == holdfast.SoldByPayment {
+	if o.hasPaymentRef() {
 		m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}
 	e.orders = append(e.orders, slot)

@@ -31,30 +31,37 @@ func (m *Machine) quoteView(event holdfast.EventID, q query.QuoteRequest) (holdf
 	if h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State != holdfast.OrderUnpaid {
 		return holdfast.Quote{}, holdfast.HoldAlreadySold
 	}
+	if m.followsInBasket(slot) {
+		return holdfast.Quote{}, holdfast.HoldInBasket
+	}
 	if m.isForChange(h.ID) {
 		return m.quoteOfChange(e, h, code)
 	}
 	// An unpaid order has had its use of the code.
-	if o := m.checkPromo(e, code, m.currentPayment(h)); o == holdfast.PromoUnknown || o != holdfast.OK && h.State != holdfast.HoldSold {
+	o = m.checkPromo(m.dateOfPromo(e, h, code), code, m.currentPayment(h))
+	if o == holdfast.PromoUnknown || o != holdfast.OK && h.State != holdfast.HoldSold {
 		return holdfast.Quote{}, o
 	}
 	quote := m.quote(e, h, q.Discount)
-	tickets, orderFee, sum := m.state.billView(h, quote)
 	voucherMinor := m.state.voucherPart(h, quote.TotalMinor)
 	charge := quote.TotalMinor - voucherMinor
 	view := holdfast.Quote{
-		Vouchers:  e.appliedVouchers(h.ID, voucherMinor),
-		Tickets:   tickets,
-		OrderFee:  orderFee,
-		LineItems: sum.LineItems(),
-		Total:     e.money(charge),
-		Mode:      e.paymentRules.Mode,
-		Account:   e.paymentRules.Account,
-		Attempt:   h.Attempt,
+		Vouchers: e.appliedVouchers(h.ID, voucherMinor),
+		Total:    e.money(charge),
+		Mode:     e.paymentRules.Mode,
+		Account:  e.paymentRules.Account,
+		Attempt:  h.Attempt,
 	}
-	if quote.DonationMinor > 0 {
+	var sum holdfast.Amounts
+	if m.isInBasket(h.ID) {
+		sum = m.addBasketToQuote(&view, h.ID, q.Discount)
+	} else {
+		view.Tickets, view.OrderFee, sum = m.state.billView(h, quote)
 		view.DonationMinor = quote.DonationMinor
-		view.LineItems = append(view.LineItems, holdfast.LineItem{Kind: holdfast.LineItemDonation, AmountMinor: quote.DonationMinor})
+	}
+	view.LineItems = sum.LineItems()
+	if view.DonationMinor > 0 {
+		view.LineItems = append(view.LineItems, holdfast.LineItem{Kind: holdfast.LineItemDonation, AmountMinor: view.DonationMinor})
 	}
 	switch {
 	case m.state.pausedAfterRestore && quote.TotalMinor > 0:

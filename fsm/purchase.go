@@ -108,11 +108,11 @@ func (s *state) isSamePurchase(a, b orderSlot) bool {
 	return s.purchaseOf(s.orders.At(a)).First == s.purchaseOf(s.orders.At(b)).First
 }
 
-// ticketsInPurchase counts the tickets that have a seat, on all dates. It leaves out the order `except`, which may be 0.
-func (s *state) ticketsInPurchase(p *purchaseRecord, except orderSlot) (tickets uint32) {
+// ticketsInPurchase counts the tickets that have a seat and count against the limits of e. It leaves out the order `except`, which may be 0.
+func (s *state) ticketsInPurchase(e *event, p *purchaseRecord, except orderSlot) (tickets uint32) {
 	count := func(order orderSlot) {
 		h := s.holds.At(s.orders.At(order).Hold)
-		if order != except {
+		if order != except && e.countsTicketsOf(s.events[h.Event]) {
 			tickets += s.events[h.Event].ticketCount(h)
 		}
 	}
@@ -144,7 +144,13 @@ func (s *state) isWithoutFees(o *orderRecord) bool {
 			return true
 		}
 	}
-	sold := s.detailsOf(s.orders.At(s.purchaseOf(o).First)).Quote
+	first := s.orders.At(s.purchaseOf(o).First)
+	sold := s.detailsOf(first).Quote
+	for _, order := range s.restOfBasket(first) {
+		other := s.detailsOf(s.orders.At(order)).Quote
+		sold.FeeMinor += other.FeeMinor
+		sold.TotalMinor += other.TotalMinor
+	}
 	return sold.FeeMinor == 0 && sold.TotalMinor > sold.DonationMinor
 }
 
@@ -168,9 +174,11 @@ func (s *state) linkViews(o *orderRecord) (views []holdfast.OrderLink) {
 		case madeOwn.Origin == slot:
 			v.Relation = holdfast.Origin
 			v.Tickets = madeOwn.Tickets.numbers()
+			v.SoldTogether = madeOwn.IsOfBasket
 		case madeOther.Origin == own:
 			v.Relation = holdfast.Successor
 			v.Tickets = madeOther.Tickets.numbers()
+			v.SoldTogether = madeOther.IsOfBasket
 		}
 		views = append(views, v)
 	}

@@ -17,6 +17,11 @@ type changeRecord struct {
 	// SeasonTicket is set, and Tickets is not, if Order is one game of that ticket of Origin: see season_detach.go.
 	SeasonTicket holdfast.TicketNumber
 
+	// IsOfBasket says that Order was sold together with Origin, the first order. VoucherMinor is what the vouchers of that sale
+	// have paid of it. See basket_sell.go.
+	VoucherMinor int64
+	IsOfBasket   bool
+
 	// What staff have granted for Order, in this change or before it. The next exchange keeps it.
 	StaffDiscountMinor int64 // without a waived difference
 	GoodwillMinor      int64 // the part of the discount that stands for goodwill refunds: see keepGoodwill

@@ -18,7 +18,7 @@ type fund struct {
 	unbookedMinor int64
 }
 
-// creditRecord is a fund that an exchange has brought to a later order. What an order has of its own payments needs no
+// creditRecord is a fund that an exchange or a basket has brought to a later order. What an order has of its own payments needs no
 // record, because it follows from the order's value.
 //
 // A purchase has at most one for each pair of orders. HeldMinor and ChargedBackMinor add up to at most CreditMinor.
@@ -49,7 +49,7 @@ func (s *state) creditsFrom(payer orderSlot) []creditRecord {
 	return slices.DeleteFunc(all, func(c creditRecord) bool { return c.Payer != payer })
 }
 
-// creditOf returns what an order has got for the tickets that it replaces.
+// creditOf returns what an order has got of other orders' payments: for the tickets that it replaces, or in a basket.
 func (s *state) creditOf(o *orderRecord) (minor int64) {
 	for c := range s.creditsOf(o) {
 		minor += c.CreditMinor

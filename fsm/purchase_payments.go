@@ -67,9 +67,9 @@ func (s *state) storePaymentAtSale(order orderSlot) {
 		return
 	}
 	details := s.detailsOf(o)
-	vouchersMinor, vouchers := s.paidByVouchers(&details)
+	_, vouchers := s.paidByVouchers(&details)
 	p := orderPayment{AtMs: o.SoldAtMs, Cashier: o.Cashier, Method: o.Kind.Method(), IsAtSale: true,
-		AmountMinor: details.Quote.TotalMinor - s.creditOf(o) - vouchersMinor}
+		AmountMinor: details.Quote.TotalMinor - s.exchangeCreditOf(o) - s.voucherShareOf(o, &details)}
 	if p.AmountMinor <= 0 {
 		return
 	}

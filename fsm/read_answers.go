@@ -61,6 +61,9 @@ var machineAnswers = query.Table(
 			}
 			h.TypePrices = m.typePrices(m.event(c.Event), h.Seats)
 			h.Vouchers = m.vouchersOfHold(m.event(c.Event), record)
+			if m.isInBasket(h.ID) {
+				m.addBasketToHold(&h)
+			}
 		}
 		if h.State == holdfast.HoldHeld {
 			if quote := m.quoteFor(c, query.QuoteRequest{Hold: q.Hold}); quote.Mode != 0 {
@@ -100,6 +103,7 @@ var machineAnswers = query.Table(
 		return m.PreviewRefund(&q), nil
 	}),
 	query.Answer(query.PostponementPreview, answerPostponementPreview),
+	query.Answer(query.OtherDates, answerOtherDates),
 	query.Answer(query.PaymentLink, answerPaymentLink),
 	query.Answer(query.PaymentLinks, answerPaymentLinks),
 	query.Answer(query.BankTransfers, answerBankTransfers),

@@ -213,6 +213,9 @@ func (s *state) validate() error {
 	if err := s.accessCodes.Validate(units); err != nil {
 		return err
 	}
+	if err := s.validateBaskets(); err != nil {
+		return err
+	}
 	if err := s.validatePayments(); err != nil {
 		return err
 	}

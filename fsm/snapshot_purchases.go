@@ -89,6 +89,8 @@ func (x *changeRecord) fields(c *wire.Codec) {
 	c.Bool(5, &x.WithoutFees)
 	wire.Int(c, 6, &x.GoodwillMinor)
 	wire.Uint(c, 12, &x.SeasonTicket)
+	c.Bool(7, &x.IsOfBasket)
+	wire.Int(c, 8, &x.VoucherMinor)
 }
 
 func (x *creditRecord) fields(c *wire.Codec) {

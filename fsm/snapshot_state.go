@@ -62,6 +62,7 @@ var parts = [...]part{
 	26: {"order index", func(s *state, c *wire.Codec, n wire.Number) { c.Group(n, func() { s.orderIndex.Fields(c) }) }},
 	27: {"audit archive", func(s *state, c *wire.Codec, n wire.Number) { c.Group(n, func() { s.auditArchive.Fields(c) }) }},
 	28: {"seasons", (*state).seasonsField},
+	29: {"baskets", (*state).basketsField},
 }
 
 // partName returns the name of the part in which a field lies.

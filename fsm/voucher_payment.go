@@ -98,6 +98,8 @@ func (m *Machine) noteVoucher(e *event, h *holdRecord, c *command.UseVoucher) ho
 		return holdfast.PaymentsPaused
 	case e.spec.Vouchers.Enabled, m.isForChange(h.ID), !e.paymentRules.Enabled() && !isAtCounter:
 		return holdfast.VoucherNotAccepted
+	case m.firstOfBasket(h.ID) != h.ID:
+		return holdfast.HoldInBasket
 	case len(open) >= holdfast.VouchersPerHoldMax, len(e.VoucherUses) >= holdfast.VoucherUsesMax:
 		return holdfast.VoucherLimit
 	case c.Amount.Currency != e.spec.Currency, c.Mode != e.paymentRules.Mode:

@@ -33,6 +33,8 @@ type BoxOfficeHoldRequest struct {
 	EventAction
 	// The selected tickets replace those of this hold. Its add-ons stay, unless they are selected.
 	Hold string `json:"hold,omitempty" help:"change this hold instead of making a new one"`
+	// The hold joins the basket of this one, on another date of the show. Selling the basket's first hold then sells all.
+	Basket string `json:"basket,omitempty" help:"a hold on another date of the show, to sell both at once"`
 	// Seats and standing tickets by their numbers, as a hold lists them. They come before the selection.
 	SeatIndexes []holdfast.SeatIndex `json:"seat_indexes,omitempty" cli:"-"`
 	Selection
@@ -116,6 +118,7 @@ type Hold struct {
 	Seats          []Seat           `json:"seats"`
 	Amount         holdfast.Money   `json:"amount"`
 	Vouchers       []HoldVoucher    `json:"vouchers,omitempty"`
+	Basket         []string         `json:"basket,omitempty"` // the holds that are sold together; amount is their total
 	RemainingMs    int64            `json:"remaining_ms"`
 	Attempt        holdfast.Attempt `json:"attempt,omitempty"`
 	Extended       bool             `json:"extended,omitempty"`

@@ -96,4 +96,6 @@ type OrderLink struct {
 	Code     string   `json:"code"`
 	Tickets  []string `json:"tickets,omitempty"` // the names of the exchanged tickets, in the earlier order; none for add-ons
 	At       string   `json:"at"`                // RFC 3339, in UTC
+	// The origin or the successor is no change: both orders were in one basket. The origin has the payment.
+	SoldTogether bool `json:"sold_together,omitempty"`
 }

@@ -48,6 +48,10 @@ type Hold struct {
 	OffersBankTransfer bool `cbor:",omitzero"`
 	// Vouchers pay a part of Tickets and OrderFee. The Amount of a payment is the rest. Only GetHold sets it, for an unsold hold.
 	Vouchers []AppliedVoucher `cbor:",omitempty"`
+	// Basket has this hold and the others that one payment buys with it, or nothing if it is alone. The first has the checkout. Amount,
+	// DonationMinor and Total are then those of the whole basket. Only GetHold sets it.
+	Basket []BasketDate `cbor:",omitempty"`
+
 	// Change is set if the hold is for a change of an order, which then decides what it costs. Only GetHold sets it.
 	// Tickets then also has those that keep their old seats, which Seats lacks.
 	Change *ChangeQuote `cbor:",omitzero"`
@@ -76,9 +80,12 @@ func (h *Hold) Total() Money {
 	if h.State != HoldHeld || len(h.Tickets) == 0 {
 		return h.Amount
 	}
-	total := h.OrderFee.Total() + h.DonationMinor
-	for _, t := range h.Tickets {
-		total += t.Amounts.Total()
+	total := h.DonationMinor
+	if len(h.Basket) == 0 {
+		total += (&BasketDate{Tickets: h.Tickets, OrderFee: h.OrderFee}).TotalMinor()
+	}
+	for i := range h.Basket {
+		total += h.Basket[i].TotalMinor()
 	}
 	return Money{AmountMinor: total, Currency: h.Amount.Currency}
 }
@@ -103,6 +110,9 @@ type Quote struct {
 	DonationMinor int64   `cbor:",omitzero"`
 	LineItems     []LineItem
 	Total         Money
+	// Basket is as in Hold. Tickets and OrderFee are then those of its first date, and LineItems and Total those of all. Its payment
+	// must have CaptureAutomatic.
+	Basket []BasketDate `cbor:",omitempty"`
 	// Vouchers pay a part of the bill, and Total is the rest. A payment of that must have CaptureAutomatic.
 	Vouchers      []AppliedVoucher `cbor:",omitempty"`
 	Refused       Outcome          // why BeginPayment would be refused, or 0

@@ -24,6 +24,8 @@ type OrderLink struct {
 	// Tickets are those of the earlier order that the later one replaces. There are none for add-ons, and for a Relative.
 	Tickets []TicketNumber `cbor:",omitempty"`
 	At      time.Time      // by the shard's wall clock
+	// SoldTogether says that an Origin or a Successor is no change: both orders were in one basket.
+	SoldTogether bool `cbor:",omitzero"`
 }
 
 // Relation says what the other order of a link is to this one.

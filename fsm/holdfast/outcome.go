@@ -396,6 +396,17 @@ const (
 
 	// VoucherNotAccepted: vouchers cannot pay for a voucher or a change, or beside a card that is captured later.
 	VoucherNotAccepted Outcome = 114
+	// HoldInBasket: the hold is paid, and takes vouchers, through the first hold of its basket.
+	HoldInBasket Outcome = 219
+	// BasketMismatch: the basket has the date already, or one payment cannot buy both holds: one is an offer, a change, in another
+	// basket or has vouchers, or the dates differ in currency or payment account.
+	BasketMismatch Outcome = 220
+	// BasketFull: the basket would have more than BasketDatesMax dates, or more than UnitsPerOrderMax tickets and add-ons.
+	BasketFull Outcome = 221
+	// TurnBuysOneDate: two dates of the basket share a waiting room.
+	TurnBuysOneDate Outcome = 222
+	// NotForBasket: a basket takes no invoice or payment link, and no payment that is captured later.
+	NotForBasket Outcome = 223
 	// VoucherLimit: the hold has VouchersPerHoldMax vouchers, or the event VoucherUsesMax.
 	VoucherLimit Outcome = 115
 	// VoucherUnusable: the voucher is unknown, is not valid for this event or now, or lacks the amount.
@@ -422,7 +433,8 @@ func Outcomes() []Outcome {
 		QueueProofInvalid, QueueEntryUsed, TurnPending, TurnDeferred, TurnMissed, QueuePaused, SessionsFull,
 		SessionRequired, CodeRequired, CodeInvalid, CodeUsedUp, SelectionInvalid, HoldTooLarge, HoldUnknown,
 		HoldExpired, HoldReleased, HoldNotYours, HoldInPayment, HoldAlreadySold, HoldHasPaymentLink,
-		HoldAwaitsTransfer, BankTransferUnavailable, HoldNotExtendable, BuyerHasHold,
+		HoldAwaitsTransfer, HoldInBasket, BasketMismatch, BasketFull, TurnBuysOneDate, NotForBasket,
+		BankTransferUnavailable, HoldNotExtendable, BuyerHasHold,
 		BuyerCoolingDown, BuyerOverLimit, BallotFull, SeatingPlanSealed, SearchDeferred, WaitlistNotNeeded, WaitlistFull,
 		SearchTooLong,
 		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, BoxIsWhole, SeatOrphaned,
@@ -776,6 +788,15 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"a new seat is valid on different days from the old one; nothing was changed: exchange the ticket instead"},
 	HoldHasPaymentLink: {"hold_has_payment_link",
 		"these seats are held for a payment link; nothing was changed: pay through the link, or have the box office cancel it"},
+	HoldInBasket: {"hold_in_basket", "this hold is paid together with other dates; nothing was charged: use the first hold of its basket"},
+	BasketMismatch: {"basket_mismatch",
+		"these tickets cannot be paid together; your seats stay held: pay for each date on its own"},
+	BasketFull: {"basket_full",
+		"the basket has too many dates or tickets; your seats stay held: pay for some of them, and then for the others"},
+	TurnBuysOneDate: {"turn_buys_one_date",
+		"a turn in the waiting room buys one date; your seats stay held: pay for them, and join the waiting room again"},
+	NotForBasket: {"not_for_basket",
+		"several dates must be paid at once; nothing was charged: use no invoice or payment link, or sell each date on its own"},
 	VoucherNotAccepted: {"voucher_not_accepted", "a voucher cannot pay for this; nothing was charged: pay in another way"},
 	VoucherLimit:       {"voucher_limit", "no more vouchers can be added now; nothing was charged: pay the rest in another way"},
 	VoucherUnusable:    {"voucher_unusable", "this voucher cannot be used; nothing was charged: check its code and its balance"},

@@ -34,6 +34,7 @@ type Ticket struct {
 	// Origin. Original is the number, in the purchase's first order, of the ticket with which that chain of exchanges began.
 	// Both are 0 in a first order, and for add-ons. The exception is a ticket of an imported order that lost an earlier one to a
 	// conflict: Original is the number under which its name is stored.
+	// The tickets of a basket are numbered through in Original, date after date, but those of its first order have none.
 	Continues, Original TicketNumber `cbor:",omitzero"`
 
 	// Days has the days on each of which the ticket enters once, and DaysEntered those on which it has. Both are empty if

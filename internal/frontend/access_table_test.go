@@ -200,6 +200,16 @@ var accessTable = map[string]access{
 		signedIn: refused(403),
 		body:     shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{{PriceType: "adult"}}},
 	},
+	"GET /api/v1/holds/{hold}/basket":      {stranger: refused(401), other: refused(403), signedIn: refused(403)},
+	"DELETE /api/v1/holds/{hold}/basket":   {stranger: refused(401), other: refused(403), signedIn: refused(403)},
+	"GET /api/v1/holds/{hold}/other-dates": {stranger: refused(401), other: refused(403), signedIn: refused(403)},
+	// The event has no other date. TestTheAPIOfABasket tries the hold of another buyer.
+	"POST /api/v1/holds/{hold}/basket": {
+		stranger: refused(401),
+		other:    refused(400),
+		signedIn: refused(400),
+		body:     shop.BasketRequest{Event: "another"},
+	},
 	"POST /api/v1/holds/{hold}/donation": {
 		stranger: refused(401),
 		other:    refused(403),
@@ -321,6 +331,8 @@ var accessTable = map[string]access{
 	"POST /e/{event}/time":                 {stranger: refused(403), other: own(303), signedIn: refused(303), form: noFields},
 	"GET /e/{event}/checkout":              everybody(own(200)),
 	"POST /e/{event}/checkout":             {stranger: refused(403), other: own(303), signedIn: own(303), form: payForm},
+	"GET /e/{event}/checkout/dates":        everybody(own(303)),
+	"POST /e/{event}/checkout/dates":       {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},
 	"GET /e/{event}/checkout/transfer.png": everybody(refused(404)),
 	"POST /e/{event}/tab":                  {stranger: refused(403), other: refused(403), signedIn: refused(403), form: noFields},
 	"GET /e/{event}/waitlist":              everybody(own(200)),

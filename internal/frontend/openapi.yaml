@@ -328,6 +328,39 @@ paths:
       responses:
         "200": {description: The hold with its new total, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/holds/{hold}/basket:
+    parameters:
+      - {$ref: "#/components/parameters/hold"}
+    get:
+      operationId: getBasket
+      summary: The holds on several dates that one payment buys; the checkout of the first is for all
+      responses:
+        "200": {description: The basket, content: {application/json: {schema: {$ref: "#/components/schemas/Basket"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: addToBasket
+      summary: Add another date of the show; all holds end at the earliest deadline, and a payment under way is cancelled
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BasketAddition"}}}}
+      responses:
+        "200": {description: The basket, content: {application/json: {schema: {$ref: "#/components/schemas/Basket"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: releaseBasket
+      summary: Release all holds of the basket; deleting a hold releases only its date
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      responses:
+        "204": {description: The seats are released}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/holds/{hold}/other-dates:
+    parameters:
+      - {$ref: "#/components/parameters/hold"}
+    get:
+      operationId: getOtherDates
+      summary: On which other dates the same seats can be added to the basket
+      responses:
+        "200": {description: The dates, content: {application/json: {schema: {$ref: "#/components/schemas/OtherDates"}}}}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/holds/{hold}/vouchers:
     parameters:
       - {name: t, in: query, description: "The token of the hold's payment link, in place of its buyer", schema: {type: string}}
@@ -1332,6 +1365,34 @@ components:
       type: object
       required: [state, wish, receipt, ballot]
       description: BallotEntry is the visitor's entry in a ballot.
+    Basket:
+      properties:
+        holds: {items: {$ref: '#/components/schemas/Hold'}, type: array}
+        amount: {$ref: '#/components/schemas/Money', description: 'of all dates, with fees and tax'}
+      type: object
+      required: [holds, amount]
+      description: Basket lists the holds that one payment buys.
+    BasketAddition:
+      properties:
+        event: {type: string, description: 'another date of the show, on which the same seats are held'}
+        hold: {type: string, description: a hold that the buyer has on another date of the show}
+      additionalProperties: false
+      type: object
+      description: BasketAddition adds a date to the basket of a hold.
+    OtherDates:
+      properties:
+        dates:
+          items:
+            properties:
+              event: {type: string}
+              hold: {type: string, description: an open hold that the buyer has on the date}
+              refused: {type: string, description: 'Why that hold or, without one, the same seats cannot be added now, such as seat_sold. Missing if they can.'}
+            type: object
+            required: [event]
+          type: array
+      type: object
+      required: [dates]
+      description: OtherDates lists the coming dates of the show that are not in the basket.
     Donation:
       properties:
         amount_minor: {type: integer, description: at most the event's donations.max_minor; 0 removes the donation}
@@ -1486,6 +1547,7 @@ components:
         extendable: {type: boolean, description: The buyer can ask for more time. Set only when the hold is read or extended.}
         attempt: {type: integer}
         remaining_limit: {type: integer, description: how many more seats the buyer may take}
+        basket: {type: string, description: 'The first hold of its basket, if it is in one. Set only when the hold is read.'}
         log_index: {type: integer, description: log_index is the position in the shard's Raft log at which the hold had this state.}
       type: object
       required: [id, event, state, seats, amount, deadline_ms, remaining_ms, log_index]
@@ -1496,7 +1558,7 @@ components:
         name: {type: string}
         method: {type: string, enum: [card, transfer], description: 'card, the default, stands for all online methods'}
         promo: {type: string, description: promotion code}
-        answers: {additionalProperties: {type: string}, type: object, description: 'By the name of the question, for a ticket with the index of its seat: guest.17. A consent is yes.'}
+        answers: {additionalProperties: {type: string}, type: object, description: 'By the name of the question, for a ticket with the index of its seat: guest.17. On a further date of a basket, its event follows: guest.17@hamlet-2. A consent is yes.'}
         billing:
           properties:
             name: {type: string, description: of a company or a person}
@@ -1525,6 +1587,7 @@ components:
                 properties:
                   text: {type: string}
                   date: {type: string, description: set only if a purchase has tickets for several dates; already translated}
+                  event: {type: string, description: the date of the tickets; set only in the bill of a basket}
                   count: {type: integer, description: 'the number of tickets, which all have one price; 0 for other items'}
                   amount_minor: {type: integer}
                 type: object
@@ -1576,6 +1639,7 @@ components:
                 properties:
                   text: {type: string}
                   date: {type: string, description: set only if a purchase has tickets for several dates; already translated}
+                  event: {type: string, description: the date of the tickets; set only in the bill of a basket}
                   count: {type: integer, description: 'the number of tickets, which all have one price; 0 for other items'}
                   amount_minor: {type: integer}
                 type: object
@@ -1695,6 +1759,7 @@ components:
               code: {type: string}
               tickets: {items: {type: string}, type: array, description: 'the names of the exchanged tickets, in the earlier order; none for add-ons'}
               at: {type: string, description: 'RFC 3339, in UTC'}
+              sold_together: {type: boolean, description: 'The origin or the successor is no change: both orders were in one basket. The origin has the payment.'}
             type: object
             required: [relation, event, order, code, at]
           type: array

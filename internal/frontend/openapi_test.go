@@ -72,6 +72,7 @@ var bodies = []namedBody{
 	{"BallotRules", shop.BallotRulesResponse{}}, {"Ballot", shop.BallotResponse{}}, {"EnterBallot", shop.EnterBallotRequest{}},
 	{"BallotEntry", shop.BallotEntryResponse{}},
 
+	{"Basket", shop.BasketResponse{}}, {"BasketAddition", shop.BasketRequest{}}, {"OtherDates", shop.OtherDatesResponse{}},
 	{"Donation", shop.DonationRequest{}},
 	{"PriceTypes", shop.PriceTypesRequest{}}, {"SeatSelection", shop.CreateHoldRequest{}}, {"Wish", seatwish.Wish{}},
 	{"Seat", present.SeatResponse{}}, {"TicketSeat", organizer.TicketSeat{}}, {"Ticket", organizer.Ticket{}},

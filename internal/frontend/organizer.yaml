@@ -2863,6 +2863,7 @@ components:
     BoxOfficeHoldRequest:
       properties:
         hold: {type: string, description: 'The selected tickets replace those of this hold. Its add-ons stay, unless they are selected.'}
+        basket: {type: string, description: 'The hold joins the basket of this one, on another date of the show. Selling the basket''s first hold then sells all.'}
         seat_indexes: {items: {type: integer}, type: array, description: 'seats and standing tickets by their numbers, as a hold lists them. They come before the selection.'}
         seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
         best: {type: integer, description: 'this many of the best available seats, side by side'}
@@ -3898,6 +3899,7 @@ components:
         seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
         amount: {$ref: '#/components/schemas/Money'}
         vouchers: {items: {$ref: '#/components/schemas/HoldVoucher'}, type: array}
+        basket: {items: {type: string}, type: array, description: the holds that are sold together; amount is their total}
         remaining_ms: {type: integer}
         attempt: {type: integer}
         extended: {type: boolean}
@@ -4381,6 +4383,7 @@ components:
         code: {type: string}
         tickets: {items: {type: string}, type: array, description: 'the names of the exchanged tickets, in the earlier order; none for add-ons'}
         at: {type: string, description: 'RFC 3339, in UTC'}
+        sold_together: {type: boolean, description: 'The origin or the successor is no change: both orders were in one basket. The origin has the payment.'}
       type: object
       required: [relation, event, order, code, at]
       description: OrderLink leads to another order of the same purchase.

@@ -197,7 +197,7 @@ func (s *Server) buildWaitingRoom() {
 // buildShop builds the parts that lead from a seat to a ticket.
 func (s *Server) buildShop() {
 	cfg := &s.cfg
-	purchases := &checkout.Service{Client: cfg.Client, Accounts: s.accounts, Vault: cfg.Persons, Now: cfg.Now}
+	purchases := &checkout.Service{Client: cfg.Client, Events: s.events, Accounts: s.accounts, Vault: cfg.Persons, Now: cfg.Now}
 	s.shop = shop.New(shop.Config{
 		Client:     cfg.Client,
 		Secret:     cfg.Secret,

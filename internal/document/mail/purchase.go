@@ -125,6 +125,9 @@ func (v *messageView) addUnaffected(data *messageData) {
 
 // origin returns the link from the email's order to the one whose change has made it, or nil.
 func (data *messageData) origin() *holdfast.OrderLink {
+	if data.IsInBasket() {
+		return nil
+	}
 	return data.LinkTo(holdfast.Origin)
 }
 
@@ -222,7 +225,7 @@ func (v *messageView) addBill(data *messageData) {
 	var bill ordersummary.Bill
 	if len(data.purchase.Summaries) > 0 {
 		bill = data.purchase.Bill(tr)
-		v.HasNewTotal = bill.Total != data.purchase.Summaries[0].Amount
+		v.HasNewTotal = bill.Total.AmountMinor != data.purchase.FirstSaleMinor()
 		v.Order = data.purchase.Code.String()
 		if minor := data.purchase.Summaries[0].VouchersMinor(); minor > 0 && !v.HasNewTotal {
 			v.ByVouchers = tr.Money(data.Money(minor))

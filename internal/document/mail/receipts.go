@@ -130,7 +130,7 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 	}
 	if notification.Reason == holdfast.NotificationPaid && notification.Transfer.IsZero() && r.cfg.FriendLinks != nil {
 		// The buyer's email must not have the codes of their attendees.
-		isOutdated, err := r.cfg.Vault.SendToAttendees(ctx, r.cfg.Orders.Client(), data.Spec, &data.Order, to)
+		isOutdated, err := r.sendToAttendees(ctx, data, to)
 		if err == nil && isOutdated {
 			data, err = r.readMessageData(ctx, notification)
 		}
@@ -490,4 +490,19 @@ func (r *Receipts) readOffer(ctx context.Context, event holdfast.EventRef, offer
 // messageID returns an id that is stable across retries of a receipt, even after an upgrade.
 func messageID(n ordersummary.Notification) string {
 	return "receipt." + n.Hash(hashdomain.EmailMessageID, 12)
+}
+
+// sendToAttendees calls person.Vault.SendToAttendees for the orders that an email is about: those of a basket, or else one.
+func (r *Receipts) sendToAttendees(ctx context.Context, data *messageData, buyer person.Person) (isOutdated bool, _ error) {
+	for _, o := range data.orders() {
+		if o.ID != data.ID && !o.IsInBasket() {
+			continue
+		}
+		hasChanged, err := r.cfg.Vault.SendToAttendees(ctx, r.cfg.Orders.Client(), o.Spec, &o.Order, buyer)
+		if err != nil {
+			return false, err
+		}
+		isOutdated = isOutdated || hasChanged
+	}
+	return isOutdated, nil
 }

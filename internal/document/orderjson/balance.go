@@ -67,7 +67,7 @@ func links(o *holdfast.Order) (all []organizer.OrderLink) {
 		if link.Relation != holdfast.PendingChange {
 			all = append(all, organizer.OrderLink{Relation: link.Relation.String(), Event: link.Event.String(),
 				Order: link.Order.String(), Code: link.Code.String(), Tickets: TicketNames(earlier, link.Tickets),
-				At: formatTime(link.At)})
+				At: formatTime(link.At), SoldTogether: link.SoldTogether})
 		}
 	}
 	return all

@@ -25,7 +25,8 @@ func Purchase(p *ordersummary.Purchase) organizer.Purchase {
 		out.Orders = append(out.Orders, p.Orders[i].ID.String())
 	}
 	for _, item := range bill.LineItems {
-		out.LineItems = append(out.LineItems, organizer.PurchaseLineItem(item))
+		out.LineItems = append(out.LineItems,
+			organizer.PurchaseLineItem{Text: item.Text, Date: item.Date, Count: item.Count, AmountMinor: item.AmountMinor})
 	}
 	for _, t := range p.Tickets() {
 		successor, _ := p.Successor(t)

@@ -29,6 +29,7 @@ type Bill struct {
 type LineItem struct {
 	Text        string `json:"text"`
 	Date        string `json:"date,omitempty"`  // set only if a purchase has tickets for several dates; already translated
+	Event       string `json:"event,omitempty"` // the date of the tickets; set only in the bill of a basket
 	Count       int    `json:"count,omitempty"` // the number of tickets, which all have one price; 0 for other items
 	AmountMinor int64  `json:"amount_minor"`
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
@@ -39,6 +40,14 @@ type sellPage struct {
 
 	Sold   *orderView // the sale before this one
 	Change *holdfast.Money
+	// SoldTotal is what that sale cost. SoldDates counts its dates, and is 0 unless it was of several.
+	SoldTotal holdfast.Money
+	SoldDates int
+
+	// See sellbasket.go.
+	Basket                 string // another hold of the sale
+	OtherDates, DatesToAdd []saleDate
+	BackURL, PaymentURL    string
 }
 
 // basket returns the open hold that the request names. It is zero if there is none, or if that has ended or is sold.
@@ -114,6 +123,9 @@ func (req *request) renderSell(refused error) (err error) {
 		status = req.explain(refused).Status
 		page.Problem = req.saleProblem(refused)
 	}
+	if err := req.addDatesOfSale(page); err != nil {
+		return err
+	}
 	seats, err := pagedata.Seats.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err
@@ -125,7 +137,10 @@ func (req *request) renderSell(refused error) (err error) {
 			return err
 		}
 		page.Sold = new(req.orderView(o))
-		due := o.Amount.AmountMinor - o.VouchersMinor()
+		if err := req.addBasketToLastSale(page); err != nil {
+			return err
+		}
+		due := page.SoldTotal.AmountMinor - o.VouchersMinor()
 		if given, _ := strconv.ParseInt(req.FormValue("given"), 10, 64); given >= max(due, 1) {
 			page.Change = &holdfast.Money{AmountMinor: given - due, Currency: o.Amount.Currency}
 		}
@@ -298,12 +313,19 @@ type question struct {
 	Consent     bool
 }
 
-// Questions lists what the event asks the customer of a basket.
+// Questions lists what the event asks the customer of a basket. One of several dates needs loadDates.
 func (req *request) Questions(h holdfast.Hold) (all []question) {
-	for q, about := range checkout.StaffQuestions(req.Event, h.Seats) {
+	var dates []*view.Event
+	for _, date := range req.Dates {
+		dates = append(dates, date.Event)
+	}
+	for q, about := range checkout.StaffQuestionsOf(&h, req.Event, dates) {
 		asked := question{Question: q, Field: checkout.AnswerInput(&q, about), Consent: q.Kind.IsCheckbox()}
 		if about.Seat != nil {
 			asked.Seat = req.Event.Layout.Label(*about.Seat)
+		}
+		if at := slices.IndexFunc(req.Dates, func(date *request) bool { return date.Event.Name == about.Date }); at >= 0 {
+			asked.Seat = req.Dates[at].Event.Layout.Label(*about.Seat) + " · " + req.Dates[at].nameInSale()
 		}
 		all = append(all, asked)
 	}
@@ -332,6 +354,9 @@ func (d *Dashboard) changeBasket(req *request) error {
 		return req.renderSell(err)
 	}
 	query := req.sellQuery()
+	if joins := req.PostFormValue("basket"); joins != "" && basket.Hold == "" {
+		query.Set("basket", joins)
+	}
 	if basket.Hold != "" {
 		query.Set("hold", basket.Hold)
 		for _, name := range []string{"discount", "promo", "access_code"} { // they end with the basket
@@ -358,6 +383,8 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 	change.EventAction = organizer.EventAction{Event: e.Name, IdempotencyKey: req.formHash()}
 	if !h.ID.IsZero() {
 		change.Hold = h.ID.String()
+	} else {
+		change.Basket = req.PostFormValue("basket")
 	}
 	var seats []holdfast.SeatIndex
 	for _, seat := range append(e.Layout.Tickets(h.Seats), marked...) {
@@ -428,6 +455,11 @@ func (d *Dashboard) completeSale(req *request) error {
 	if err != nil {
 		return err
 	}
+	if len(h.Basket) > 0 {
+		if err := req.loadDates(); err != nil {
+			return err
+		}
+	}
 	total, _ := strconv.ParseInt(req.PostFormValue("total"), 10, 64)
 	sale := organizer.SellRequest{
 		EventAction:   organizer.EventAction{Event: req.Event.Name},
@@ -480,7 +512,7 @@ func (d *Dashboard) completeSale(req *request) error {
 
 // printTickets opens an order's PDF in the browser, where a cashier prints it faster than a download.
 func (d *Dashboard) printTickets(req *request) error {
-	request := organizer.TicketsPrintRequest{Paper: req.FormValue("paper")}
+	request := organizer.TicketsPrintRequest{Paper: req.FormValue("paper"), Purchase: req.FormValue("purchase") != ""}
 	request.OrderRef = organizer.OrderRef{Event: req.Event.Name, Order: req.PathValue("order")}
 	file, err := organizer.PrintTickets.Call(req.Context(), req.caller(), request)
 	if err != nil {

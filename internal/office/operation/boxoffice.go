@@ -166,7 +166,11 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 		if err := checkTotal(in, sale.Amount); err != nil {
 			return err
 		}
-		if customer.Answers, err = checkAnswers(c.Event, h.Seats, in); err != nil {
+		asked, err := c.staffQuestions(h)
+		if err != nil {
+			return err
+		}
+		if customer.Answers, err = checkAnswers(c.Event, asked, in); err != nil {
 			return err
 		}
 		customer.Consent = person.ConsentIn(customer.Answers, &c.Event.Spec, strings.Clone, c.now())
@@ -226,25 +230,24 @@ func (c *Call) storeCustomer(hold holdfast.HoldID, entered person.Person) error 
 // totalOf returns what a hold costs in a sale or, if it is sold, what it was sold for.
 func (c *Call) totalOf(in *organizer.SellRequest, h *holdfast.Hold) (holdfast.Money, error) {
 	discount, err := parseDiscount(&in.Discount)
+	if err == nil && h.State == holdfast.HoldSold {
+		return c.soldTotal(h.ID.Order())
+	}
 	if err != nil || discount == (holdfast.Discount{}) {
 		return h.Total(), err
-	}
-	if h.State == holdfast.HoldSold {
-		o, err := c.DataClient.GetOrder(c, c.Event.EventRef, h.ID.Order())
-		return o.Amount, err
 	}
 	quote, err := c.discountedQuote(h.ID, discount)
 	return quote.Total, err
 }
 
-// checkAnswers returns the answers of a sale for the given seats. Its error lists the event's questions.
-func checkAnswers(e *view.Event, seats []holdfast.SeatIndex, in *organizer.SellRequest) (person.Answers, error) {
+// checkAnswers returns the answers of a sale. Its error lists the event's questions.
+func checkAnswers(e *view.Event, asked checkout.Asked, in *organizer.SellRequest) (person.Answers, error) {
 	if in.SkipQuestions && len(in.Answers) == 0 {
 		return person.Answers{}, nil
 	}
 	left := maps.Clone(in.Answers)
 	values := map[string]string{}
-	for q, about := range checkout.StaffQuestions(e, seats) {
+	for q, about := range asked {
 		if list := left[q.Name]; len(list) > 0 {
 			values[checkout.AnswerKey(q.Name, about)] = list[0]
 			left[q.Name] = list[1:]
@@ -255,7 +258,7 @@ func checkAnswers(e *view.Event, seats []holdfast.SeatIndex, in *organizer.SellR
 			return person.Answers{}, notSold("answers", "%.40q is not a question, or has too many answers", name)
 		}
 	}
-	answers, err := checkout.CheckAnswers(checkout.StaffQuestions(e, seats), values)
+	answers, err := checkout.CheckAnswers(asked, values)
 	if invalid, ok := errors.AsType[*holdfast.Error](err); ok && invalid.Field != "answers" {
 		var questions []string
 		for _, q := range e.Spec.AskedQuestions() {

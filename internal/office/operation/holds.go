@@ -149,12 +149,16 @@ func holdAtBoxOffice(c *Call, in *organizer.BoxOfficeHoldRequest) (out organizer
 	}
 	request.Selections = append(request.Selections, Selections(&in.Selection)...)
 	h, err := c.Client.StaffHold(c, request)
+	isNew := err == nil && in.Hold == ""
+	if err == nil && in.Basket != "" {
+		h, err = c.joinBasket(h, in.Basket)
+	}
 	if err == nil && len(in.Vouchers)+len(in.RemoveVouchers) > 0 {
 		err = c.changeVouchers(&h, in.Vouchers, in.RemoveVouchers)
-		if err != nil && in.Hold == "" && !retryNeedsHold(err) {
-			// If this fails too, the hold expires.
-			_ = c.Client.Release(c, client.HoldRef{Event: c.Event.EventRef, Hold: h.ID, Buyer: h.Buyer})
-		}
+	}
+	if err != nil && isNew && !retryNeedsHold(err) {
+		// If this fails too, the hold expires.
+		_ = c.Client.Release(c, client.HoldRef{Event: c.Event.EventRef, Hold: h.ID, Buyer: h.Buyer})
 	}
 	return c.showHold(h, explainCode(err))
 }
@@ -171,7 +175,12 @@ func (c *Call) showHold(h holdfast.Hold, err error) (organizer.Hold, error) {
 			seats = append(seats, orderjson.Seat(t, &c.Event.Spec, c.Event.Layout).Seat)
 		}
 	}
+	var basket []string
+	for _, date := range h.Basket {
+		basket = append(basket, date.Hold.String())
+	}
 	return organizer.Hold{
+		Basket:         basket,
 		Hold:           h.ID.String(),
 		Event:          c.Event.ID.String(),
 		Buyer:          h.Buyer.String(),

@@ -95,7 +95,7 @@ func readBasket(c *Call, in *pagedata.BasketRequest) (none holdfast.Hold, _ erro
 		return none, nil
 	case err != nil, h.State != holdfast.HoldHeld, h.Buyer != id.StaffBuyer(), h.HasPaymentLink:
 		return none, err
-	case in.Discount == organizer.Discount{}:
+	case in.Discount == organizer.Discount{}, len(h.Basket) > 0 && h.Basket[0].Hold != id: // only its first hold has a quote
 		return h, nil
 	}
 	discount, err := parseDiscount(&in.Discount)
@@ -105,6 +105,7 @@ func readBasket(c *Call, in *pagedata.BasketRequest) (none holdfast.Hold, _ erro
 	quote, err := c.discountedQuote(h.ID, discount)
 	h.Tickets = quote.Tickets
 	h.OrderFee = quote.OrderFee
+	h.Basket = quote.Basket
 	h.Vouchers = quote.Vouchers
 	return h, err
 }

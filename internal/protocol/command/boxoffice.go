@@ -71,7 +71,7 @@ func validSelections(all []SeatSelection, unitsMax int) error {
 // CreatesHold reports whether a command makes a hold, which then has the command's id.
 func CreatesHold(c Command) bool {
 	switch c := c.(type) {
-	case *Hold, *HoldChange, *ClaimRights:
+	case *Hold, *HoldChange, *HoldSameSeats, *ClaimRights:
 		return true
 	case *StaffHold:
 		return c.Hold.IsZero()

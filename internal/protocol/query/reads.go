@@ -91,6 +91,9 @@ var TicketGames = define[holdfast.TicketID, []holdfast.TicketGame]("ticket_games
 // SeasonRevenue divides the revenue of a season among its games.
 var SeasonRevenue = define[None, view.SeasonRevenue]("season_revenue", trusted|office, FromView|Paced)
 
+// OtherDates says which dates can be added to the basket of an unsold hold.
+var OtherDates = define[OtherDatesRequest, []holdfast.OtherDate]("other_dates", programs, 0)
+
 // PostponementPreview says what the buyer of one order could return after a postponement.
 var PostponementPreview = define[PostponementRequest, Returns]("postponement_preview", role.Operator|role.Owner, 0)
 

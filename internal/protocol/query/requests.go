@@ -64,6 +64,13 @@ type QuoteRequest struct {
 // Validate checks the discount as that of a sale would be.
 func (q *QuoteRequest) Validate() error { return command.ValidDiscount(q.Discount) }
 
+// OtherDatesRequest has the fields of a command.HoldSameSeats.
+type OtherDatesRequest struct {
+	Hold    holdfast.HoldID
+	Code    holdfast.AccessCode `cbor:",omitzero"`
+	Network holdfast.Trait      `cbor:",omitzero"`
+}
+
 // WishChoicesRequest has the fields of a command.Hold with a wish.
 type WishChoicesRequest struct {
 	Buyer      holdfast.BuyerID

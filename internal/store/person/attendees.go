@@ -1,6 +1,7 @@
 package person
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -16,9 +17,9 @@ import (
 // This file gives tickets to the attendees whose addresses their buyer has entered. The shard cannot read those, so a frontend does
 // it after the sale: the one that shows the order, or the one that writes the buyer's email, whichever comes first.
 
-// attendeeOf returns the address that a buyer has entered for a ticket of their first order, or zero.
+// attendeeOf returns the address that a buyer has entered for a ticket of their checkout, or zero.
 func (p Person) attendeeOf(t holdfast.Ticket) (address email.Address) {
-	for _, answer := range p.Answers.For(t.Number) {
+	for _, answer := range p.Answers.For(cmp.Or(t.Original, t.Number)) {
 		if answer.Question == eventspec.AttendeeQuestionID {
 			address, _ = email.Parse(answer.Value) // the checkout has checked it
 		}
@@ -31,7 +32,7 @@ func (p Person) attendeeOf(t holdfast.Ticket) (address email.Address) {
 func (v *Vault) SendToAttendees(ctx context.Context, c *client.Client, spec *eventspec.Spec, o *holdfast.Order, buyer Person) (
 	isOutdated bool, _ error,
 ) {
-	if o.LinkTo(holdfast.Origin) != nil {
+	if o.LinkTo(holdfast.Origin) != nil && !o.IsInBasket() {
 		return false, nil
 	}
 	var addresses []email.Address

@@ -41,7 +41,7 @@ func (s *Service) BeginTransfer(ctx context.Context, event *eventcache.Event, bu
 	if p := (purchase{details: details, newQuote: bill, result: BeginResult{Hold: open}}); !p.isAsShown() {
 		return bill, ErrHoldChanged
 	}
-	ciphertext, err := s.encryptDetails(ctx, event.Settings(), &open, details, nil)
+	ciphertext, err := s.encryptDetails(ctx, event, &open, details, nil)
 	if err == nil {
 		err = allowEmail()
 	}

@@ -23,8 +23,9 @@ import (
 // Service takes payment for held seats and turns the holds into orders. It is safe for concurrent use.
 type Service struct {
 	Client   *client.Client
-	Accounts *Accounts     // an event whose account it lacks can sell only free orders
-	Vault    *person.Vault // encrypts buyers' names and email addresses; nil means they are not stored
+	Events   *eventcache.Cache // has the other dates of a basket
+	Accounts *Accounts         // an event whose account it lacks can sell only free orders
+	Vault    *person.Vault     // encrypts buyers' names and email addresses; nil means they are not stored
 	Now      func() time.Time
 
 	newHolds cache.Cache[holdfast.HoldID, holdfast.BuyerID] // see ExpectCheckout
@@ -154,11 +155,12 @@ func (s *Service) Begin(
 // soldResult returns the BeginResult for a hold that is already sold.
 func (s *Service) soldResult(ctx context.Context, event *eventcache.Event, hold holdfast.Hold) (BeginResult, error) {
 	order, err := s.Client.GetOrder(ctx, event.Ref, hold.ID.Order())
-	return BeginResult{
-		Hold:  hold,
-		Quote: billOf(event, order.Tickets, order.OrderFee, order.DonatedMinor, order.Amount),
-		Order: &order,
-	}, err
+	result := BeginResult{Hold: hold, Order: &order}
+	result.Quote = billOf(event, order.Tickets, order.OrderFee, order.DonatedMinor, order.Amount)
+	if slices.ContainsFunc(order.Links, func(link holdfast.OrderLink) bool { return link.SoldTogether }) {
+		result.Quote, err = s.billOfSoldBasket(ctx, event, order.ID)
+	}
+	return result, err
 }
 
 // purchase holds the working state while Service.Begin starts one checkout.
@@ -174,6 +176,9 @@ type purchase struct {
 }
 
 func (p *purchase) begin(ctx context.Context) (err error) {
+	if basket := p.result.Hold.Basket; len(basket) > 0 && basket[0].Hold != p.result.Hold.ID {
+		return &holdfast.Refusal{Op: "checkout", Outcome: holdfast.HoldInBasket}
+	}
 	p.newQuote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
 	p.result.Quote = p.newQuote
 	p.request.Amount = p.newQuote.Total
@@ -202,7 +207,9 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 		}
 	} else if hold := p.result.Hold; hold.Amount != p.newQuote.Total {
 		// The attempt in progress keeps its amount: no promotion code was entered, or it is too late for a new attempt.
-		p.result.Quote = AmountDue(p.event, hold)
+		if p.result.Quote, err = p.AmountDueOf(ctx, p.event, hold); err != nil {
+			return err
+		}
 	}
 	if p.result.Quote.Total.AmountMinor == 0 {
 		return p.sellWithoutCharge(ctx)
@@ -255,7 +262,7 @@ func (p *purchase) prepareNewAttempt(ctx context.Context) (err error) {
 	}
 	// Encrypting the buyer's details also validates them. Do this first, so that invalid input does not cancel the
 	// payment attempt in progress.
-	p.request.Person, err = p.encryptDetails(ctx, p.event.Settings(), &p.result.Hold, p.details, p.key)
+	p.request.Person, err = p.encryptDetails(ctx, p.event, &p.result.Hold, p.details, p.key)
 	if err != nil || p.result.Hold.State != holdfast.HoldPaying {
 		return err
 	}

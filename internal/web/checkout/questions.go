@@ -27,7 +27,11 @@ type Subject struct {
 	// Seat is set for the ticket of a hold. Requests name such a ticket by its seat, so that answers which were typed
 	// before the hold's seats changed are refused.
 	Seat *holdfast.SeatIndex
+	Date string // the name of the seat's event, if that is not the first date of a basket
 }
+
+// DateSeparator stands between the name of a field or an answer and that of a basket's date.
+const DateSeparator = "@"
 
 // AnswerKey returns the key under which a request carries the answer to a checkout question. For a per-order question
 // it is the question's name, such as "terms". A per-ticket question also gets the seat index, as in "guest.17",
@@ -35,6 +39,9 @@ type Subject struct {
 func AnswerKey(question string, about Subject) string {
 	if about.Seat == nil {
 		return question
+	}
+	if about.Date != "" {
+		return fmt.Sprintf("%s.%d%s%s", question, *about.Seat, DateSeparator, about.Date)
 	}
 	return fmt.Sprintf("%s.%d", question, *about.Seat)
 }

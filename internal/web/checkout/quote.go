@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -31,7 +30,7 @@ func (s *Service) Quote(
 		if promo != "" {
 			return ordersummary.Bill{}, &holdfast.Refusal{Op: "quote", Outcome: holdfast.PromoUnknown}
 		}
-		return AmountDue(event, h), nil
+		return s.AmountDueOf(ctx, event, h)
 	}
 	q := h.Quote
 	if q == nil || promo != "" {
@@ -42,6 +41,12 @@ func (s *Service) Quote(
 		q = &read
 	}
 	quote := billOf(event, q.Tickets, q.OrderFee, q.DonationMinor, withVouchers(q.Total, q.Vouchers))
+	if len(q.Basket) > 0 {
+		var err error
+		if quote, err = s.billOfBasket(ctx, q.Basket, q.DonationMinor, withVouchers(q.Total, q.Vouchers)); err != nil {
+			return quote, err
+		}
+	}
 	quote.PayWith(q.Vouchers)
 	if q.Refused != 0 && q.Refused != holdfast.HoldInPayment {
 		return quote, &holdfast.Refusal{Op: "quote", Outcome: q.Refused}
@@ -83,9 +88,14 @@ func (s *Service) EmailHash(organization string, address email.Address) holdfast
 // details matters, because each encryption creates a new encryption key, and a hold can have only a few. key is
 // one that is stored already, or nil.
 func (s *Service) encryptDetails(
-	ctx context.Context, e *view.Event, h *holdfast.Hold, details BuyerDetails, key *holdfast.PersonKey,
+	ctx context.Context, event *eventcache.Event, h *holdfast.Hold, details BuyerDetails, key *holdfast.PersonKey,
 ) ([]byte, error) {
-	answers, err := CheckAnswers(Questions(e, h.Seats), details.Answers)
+	e := event.Settings()
+	asked, err := s.QuestionsOf(ctx, event, h)
+	if err != nil {
+		return nil, err
+	}
+	answers, err := CheckAnswers(asked, details.Answers)
 	switch {
 	case err != nil:
 		return nil, err

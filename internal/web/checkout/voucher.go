@@ -100,9 +100,9 @@ func withVouchers(rest holdfast.Money, vouchers []holdfast.AppliedVoucher) holdf
 }
 
 // CaptureMethodOf says how the total of a bill is captured. Cards are authorised first and charged later, unless other payment
-// methods charge at once, or vouchers pay a part: the order could not be left unpaid as a whole.
+// methods charge at once, or vouchers pay a part, or it is a basket: the order could not be left unpaid as a whole.
 func CaptureMethodOf(bill *ordersummary.Bill, provider ProviderInfo, event *eventcache.Event) holdfast.CaptureMethod {
-	if bill.VouchersMinor() > 0 {
+	if bill.VouchersMinor() > 0 || bill.IsOfBasket() {
 		return holdfast.CaptureAutomatic
 	}
 	return provider.MethodsFor(event).CaptureMethod(bill.Total)

@@ -19,10 +19,10 @@ import (
 func priceField(seat holdfast.SeatIndex) string { return fmt.Sprint("price-", uint32(seat)) }
 
 // addPriceFields gives a field to each seat of the page whose price the buyer chooses.
-func addPriceFields(p *server.PageRequest, v *page.CheckoutView, h holdfast.Hold) {
+func addPriceFields(p *server.PageRequest, seats []page.Seat, h holdfast.Hold) {
 	spec := &p.View.Event.Spec
 	for _, t := range h.Tickets {
-		at := slices.IndexFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Index == t.Seat })
+		at := slices.IndexFunc(seats, func(s page.Seat) bool { return s.Index == t.Seat })
 		if at < 0 || int(t.Tier) >= len(spec.Tiers) || !spec.RangeOf(t.Tier, t.Type).IsSet() {
 			continue
 		}
@@ -30,11 +30,10 @@ func addPriceFields(p *server.PageRequest, v *page.CheckoutView, h holdfast.Hold
 		fullMinor := spec.FullPrice(t.Tier, r.MaxMinor)
 		noTaxOnTop := *spec
 		noTaxOnTop.PaymentRules.TaxIncluded = true
-		v.Hold.Seats[at].OwnPrice = &page.PriceField{Field: priceField(t.Seat),
+		seats[at].OwnPrice = &page.PriceField{Field: priceField(t.Seat),
 			Value: p.Locale.Amount(present.Money(p, t.Amounts.PriceMinor)), Min: present.Money(p, r.MinMinor),
 			Max: present.Money(p, r.MaxMinor), HasSurcharge: fullMinor != r.MaxMinor,
 			AddsTax: fullMinor != noTaxOnTop.FullPrice(t.Tier, r.MaxMinor)}
-		v.HasAmountFields = true
 	}
 }
 

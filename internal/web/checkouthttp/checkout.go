@@ -29,7 +29,8 @@ type CheckoutRequest struct {
 	Name   string `json:"name"`
 	Method string `json:"method,omitempty" jsonschema:"enum=card,enum=transfer"` // card, the default, stands for all online methods
 	Promo  string `json:"promo,omitempty"`                                       // promotion code
-	// By the name of the question, for a ticket with the index of its seat: guest.17. A consent is yes.
+	// By the name of the question, for a ticket with the index of its seat: guest.17. On a further date of a basket, its event
+	// follows: guest.17@hamlet-2. A consent is yes.
 	Answers map[string]string  `json:"answers,omitempty"`
 	Billing *organizer.Billing `json:"billing,omitempty"` // asks for an invoice with this addressee
 	// The UTM parameters of the link by which the buyer came, as in a URL: utm_source=newsletter&utm_campaign=spring.

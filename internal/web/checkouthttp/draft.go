@@ -51,6 +51,11 @@ func draftOfRequest(r *server.Request, body *CheckoutRequest) url.Values {
 	for q, about := range checkout.Questions(r.Event.Settings(), body.Seats[:min(len(body.Seats), holdfast.UnitsPerOrderMax)]) {
 		draft.Set(checkout.AnswerInput(&q, about), body.Answers[checkout.AnswerKey(q.Name, about)])
 	}
+	for key, value := range body.Answers {
+		if strings.Contains(key, checkout.DateSeparator) {
+			draft.Set(checkout.AnswerFieldPrefix+key, value)
+		}
+	}
 	return draft
 }
 

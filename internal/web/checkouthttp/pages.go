@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/web/botcheck"
@@ -40,7 +41,22 @@ func (s *Service) checkoutPage(p *server.PageRequest) error {
 		}
 		return s.cfg.Shop.WriteExpired(p, s.cfg.Queue.SessionOrNone(p), true)
 	}
-	return s.checkoutPageOf(p, h)
+	if s.cfg.Shop.JoinEarlierHold(p, h) {
+		return p.Forward("/checkout")
+	}
+	return s.withCheckoutOf(p, h, s.checkoutPageOf)
+}
+
+// withCheckoutOf calls next if a hold has its checkout here. Otherwise it sends the browser to the first date of its basket.
+func (s *Service) withCheckoutOf(p *server.PageRequest, h holdfast.Hold, next func(*server.PageRequest, holdfast.Hold) error) error {
+	if len(h.Basket) == 0 || h.Basket[0].Hold == h.ID {
+		return next(p, h)
+	}
+	dates, err := s.cfg.Checkout.DatesOf(p.Context(), p.Event, h)
+	if err != nil {
+		return err
+	}
+	return forwardToCheckoutOf(p, dates[0])
 }
 
 func (s *Service) checkoutPageOf(p *server.PageRequest, h holdfast.Hold) error {
@@ -138,11 +154,16 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	if err != nil {
 		return err
 	}
+	dates, err := s.cfg.Checkout.DatesOf(ctx, p.Event, h)
+	if err != nil {
+		return err
+	}
+	addOtherDates(p, &v, dates)
 	v.Event = present.EventHeadOfHold(p, h)
 	v.Hold = *present.Hold(p, h)
 	v.Units = h.Seats
 	v.Location = present.Location(p, h.Seats)
-	v.Bill = present.Bill(p, quote)
+	v.Bill = billOfDates(p, quote, dates)
 	if hasLink(p.Request) {
 		if err := s.showLink(p, &v, h); err != nil {
 			return err
@@ -152,8 +173,10 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
 		// The amount of the payment in progress differs from the new quote, for example because of a promotion code.
 		// Show the payment's amount.
-		shown = checkout.AmountDue(p.Event, h)
-		v.Bill = present.Bill(p, shown)
+		if shown, err = s.cfg.Checkout.AmountDueOf(ctx, p.Event, h); err != nil {
+			return err
+		}
+		v.Bill = billOfDates(p, shown, dates)
 	}
 	if payments := s.cfg.Accounts.For(p.Event); v.Total.AmountMinor > 0 && payments != nil {
 		capture := checkout.CaptureMethodOf(&shown, payments.ProviderInfo(), p.Event)
@@ -169,15 +192,18 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 				// The payment has failed. Show the checkout form again, so that the buyer can start a new payment.
 				v.State = page.CheckoutDetails
 				shown = quote
-				v.Bill = present.Bill(p, quote)
+				v.Bill = billOfDates(p, quote, dates)
 			} else if err != nil {
 				s.cfg.Log.Warn("the checkout page cannot show the payment under way", "err", err)
 			}
 		}
 	}
 	s.addVoucherFields(p, &v, h, &shown)
+	for i := range min(len(v.LineItems), len(v.Vouchers.Price.LineItems)) {
+		v.Vouchers.Price.LineItems[i].Date = v.LineItems[i].Date
+	}
 	if v.State == page.CheckoutDetails && !v.IsLinkOfChange {
-		v.Questions = s.questions(p, &v, draft)
+		v.Questions = s.questions(p, &v, dates, draft)
 		if v.Vouchers.Price.Total.AmountMinor > 0 && s.cfg.Checkout.Vault != nil {
 			v.Billing = billingFields(p, draft, v.Errors)
 		}
@@ -186,14 +212,10 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 		}
 	}
 	if v.State == page.CheckoutDetails && !hasLink(p.Request) {
-		v.AddOns = present.AddOns(p, h.Seats)
-		v.Hold.Seats = shop.WithPriceTypeChoices(p, h,
-			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.AddOn }))
-		addPriceFields(p, &v, h)
+		addChoices(p, &v, dates)
 		addDonationField(p, &v, h)
-		if h.OrderFee.Total() > 0 { // the bill has a line for it
-			leaveOutOrderFee(p, v.Hold.Seats)
-		}
+		v.MayAddDate = mayAddDate(p, h)
+		v.LacksTransfer = len(dates) > 1 && p.Event.Spec().PaymentRules.BankTransfer && v.Total.AmountMinor > 0
 	}
 	v.OffersTransfer = h.OffersBankTransfer && s.cfg.Checkout.Vault != nil && v.Total.AmountMinor > 0
 	v.NewTab = s.newTabForm(p, h, checkoutPath(p.Request))
@@ -219,7 +241,7 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 	if !held {
 		return p.Redirect("/checkout")
 	}
-	return s.checkoutFormOf(p, h)
+	return s.withCheckoutOf(p, h, s.checkoutFormOf)
 }
 
 func (s *Service) checkoutFormOf(p *server.PageRequest, h holdfast.Hold) error {
@@ -241,14 +263,29 @@ func (s *Service) checkoutFormOf(p *server.PageRequest, h holdfast.Hold) error {
 		draft = s.savedDraft(p.Request, h.Buyer)
 	}
 	dropUntouched(p.PostForm)
-	body.Answers = checkout.FormAnswers(checkout.Questions(p.View.Event, h.Seats), p.PostFormValue)
+	dates, err := s.cfg.Checkout.DatesOf(p.Context(), p.Event, h)
+	if err != nil {
+		return err
+	}
+	if name, ok := strings.CutPrefix(p.PostFormValue("action"), removeDateAction); ok && !hasLink(p.Request) {
+		return s.removeDate(p, dates, name, len(h.Vouchers) > 0)
+	}
+	body.Answers = checkout.FormAnswers(checkout.QuestionsOfDates(dates, checkout.Date.Settings), p.PostFormValue)
 	body.Billing = &organizer.Billing{
 		Name:    p.PostFormValue("billing.name"),
 		Address: p.PostFormValue("billing.address"),
 		TaxID:   p.PostFormValue("billing.tax_id"),
 	}
 	body.Seats, body.TotalMinor = shownInForm(p)
-	h, changed, err := s.changePriceTypes(p, h)
+	changed, err := s.changeOtherDates(p, dates)
+	if changed {
+		h = s.readAgain(p, h)
+	}
+	if err == nil {
+		var hasNewPrices bool
+		h, hasNewPrices, err = s.changePriceTypes(p, h)
+		changed = changed || hasNewPrices
+	}
 	if err == nil {
 		var donates bool
 		h, donates, err = s.changeDonation(p, h)
@@ -275,13 +312,17 @@ func (s *Service) checkoutFormOf(p *server.PageRequest, h holdfast.Hold) error {
 	if err == nil && action == "time" {
 		h, err = s.cfg.Shop.ExtendOpenHold(p, h)
 	}
-	if err == nil && action == "edit" {
+	if err == nil && (action == "edit" || action == "dates" && h.State != holdfast.HoldHeld) {
 		h, err = s.reopen(p, h)
 	}
 	if err != nil {
 		p.Frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: p.ErrorText(err)}
 	} else if action == "seats" {
 		return p.Redirect("/seats")
+	} else if action == "dates" {
+		return p.Redirect("/checkout/dates")
+	} else if at := slices.IndexFunc(dates, func(d checkout.Date) bool { return action == "seats:"+d.Event.Ref.Name }); at >= 0 {
+		return p.OnDate(dates[at].Event).Redirect("/seats")
 	} else if changed && (action == "pay" || hasTypedAmount(p, h)) {
 		// A press of Pay leaves the field of an amount, and the script then sends the form as "prices".
 		p.Frame.Notice = &page.Notice{Kind: page.NoticeInfo,
@@ -363,19 +404,31 @@ func shownInForm(p *server.PageRequest) (seats []holdfast.SeatIndex, totalMinor 
 }
 
 // questions returns the fields for the event's questions, with what the buyer has entered so far.
-func (s *Service) questions(p *server.PageRequest, v *page.CheckoutView, draft url.Values) (groups []page.QuestionGroup) {
-	var units []holdfast.SeatIndex
-	for _, seat := range v.Hold.Seats {
-		units = append(units, seat.Index)
+func (s *Service) questions(p *server.PageRequest, v *page.CheckoutView, dates []checkout.Date, draft url.Values) (groups []page.QuestionGroup) {
+	shown := slices.Clone(dates) // with the seats in the order of the page
+	seats := slices.Clone(v.Hold.Seats)
+	for _, other := range v.OtherDates {
+		seats = append(seats, other.Seats...)
 	}
-	for q, about := range checkout.Questions(p.View.Event, units) {
+	var names []string // of each seat's date
+	for i, date := range shown {
+		shown[i].Hold.Seats = nil
+		for _, seat := range seats[len(names):][:len(date.Hold.Tickets)] {
+			shown[i].Hold.Seats = append(shown[i].Hold.Seats, seat.Index)
+			names = append(names, present.DateName(p, date.Event.Spec()))
+		}
+	}
+	for q, about := range checkout.QuestionsOfDates(shown, func(d checkout.Date) *view.Event { return settingsOf(p, d) }) {
 		if q.ID == eventspec.AttendeeQuestionID && !s.cfg.Mailer.CanSend() {
 			continue
 		}
 		if len(groups) == 0 || groups[len(groups)-1].Ticket != int(about.Ticket) {
 			group := page.QuestionGroup{Ticket: int(about.Ticket)}
 			if about.Seat != nil {
-				group.Seat = v.Hold.Seats[about.Ticket-1]
+				group.Seat = seats[about.Ticket-1]
+			}
+			if about.Seat != nil && len(dates) > 1 {
+				group.Date = names[about.Ticket-1]
 			}
 			groups = append(groups, group)
 		}

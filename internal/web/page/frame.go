@@ -231,6 +231,8 @@ type PriceType struct {
 
 // Seat is one seat of a hold or an order. Row and Number are empty for general admission.
 type Seat struct {
+	FieldSuffix string // ends the name of the field for its price type
+
 	Index                                holdfast.SeatIndex
 	Section, Row, Number                 string
 	Tier                                 string
@@ -303,6 +305,7 @@ type AddOn struct {
 type QuestionGroup struct {
 	Ticket    int // 1-based ticket number; 0 for the whole order
 	Seat      Seat
+	Date      string // names the seat's date in a basket
 	Questions []Question
 }
 

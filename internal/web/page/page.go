@@ -51,7 +51,7 @@ type pageTemplate interface {
 // pageNames lists the pages. Each has a template of the same name.
 var pageNames = []string{
 	"list", "show", "event", "queue", "wish", "seats", "ticketlist", "checkout", "expired", "order", "change-ticket", "accept", "holder",
-	"renewal",
+	"renewal", "other-dates",
 	"payment-link", "bank-transfer", "voucher-shop",
 	"verify", "change", "change-review", "games",
 	"waitlist", "ballot", "find", "my-tickets", "draw", "confirm", "error",

@@ -378,6 +378,9 @@ func (v CheckoutView) AsksForInvoice() bool {
 type CheckoutView struct {
 	HasAmountFields bool           // the buyer can type an amount that changes the total
 	Donation        *DonationField // nil if the buyer cannot donate
+	OtherDates      []CheckoutDate // the dates of its basket after the first
+	MayAddDate      bool
+	LacksTransfer   bool // the event takes bank transfers, but not for a basket
 	Frame
 	Location  *Location // nil without numbered seats
 	NewTab    *NewTab   // nil outside a frame

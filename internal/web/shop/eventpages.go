@@ -87,7 +87,7 @@ func mayShareEventPage(r *server.Request) bool {
 func mayChangeEventPage(c *http.Cookie, event *eventcache.Event) bool {
 	switch name := c.Name; {
 	case name == server.CookieVisitor, name == server.CookieLanguage, name == server.CookieCampaign,
-		name == server.CookieCheckout, strings.HasPrefix(name, server.CookieRejoins):
+		name == server.CookieCheckout, name == cookieEarlierHold, strings.HasPrefix(name, server.CookieRejoins):
 		return false
 	case name == server.CookieCustomer:
 		return codecheck.Audience(event) != eventspec.ForEveryone

@@ -81,6 +81,8 @@ type HoldResponse struct {
 	Extendable     bool   `json:"extendable,omitempty"`
 	Attempt        uint32 `json:"attempt,omitempty"`
 	RemainingLimit *int   `json:"remaining_limit,omitempty"` // how many more seats the buyer may take
+	// The first hold of its basket, if it is in one. Set only when the hold is read.
+	Basket string `json:"basket,omitempty"`
 	// LogIndex is the position in the shard's Raft log at which the hold had this state.
 	LogIndex uint64 `json:"log_index"`
 }
@@ -128,7 +130,7 @@ func (s *Service) createHold(r *server.Request, ref client.HoldRef) error {
 	if err != nil {
 		return err
 	}
-	r.SetCookie(CookieHold, hold.ID.String(), server.VisitorLife)
+	rememberNewHold(r, hold.ID)
 	return s.writeNewSeats(r, http.StatusCreated, hold)
 }
 
@@ -320,6 +322,11 @@ func (s *Service) writeNewSeats(r *server.Request, status int, hold holdfast.Hol
 }
 
 func (s *Service) newHoldResponse(event *view.Event, hold holdfast.Hold) HoldResponse {
+	var basket string
+	if len(hold.Basket) > 0 {
+		basket = hold.Basket[0].Hold.String()
+		hold = hold.Alone()
+	}
 	remaining := hold.TimeLeft()
 	seats := present.SeatResponses(event, hold.Tickets)
 	for i, t := range hold.Tickets {
@@ -328,7 +335,7 @@ func (s *Service) newHoldResponse(event *view.Event, hold holdfast.Hold) HoldRes
 			seats[i].ChosenPriceMinor = &t.Amounts.PriceMinor
 		}
 	}
-	return HoldResponse{ID: hold.ID.String(), Event: event.Name, State: hold.State.String(),
+	return HoldResponse{ID: hold.ID.String(), Event: event.Name, State: hold.State.String(), Basket: basket,
 		Seats: seats, OrderFeeMinor: hold.OrderFee.Total(), DonationMinor: hold.DonationMinor, Amount: hold.Total(),
 		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.cfg.Now().Add(remaining).UnixMilli(),
 		Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
@@ -385,8 +392,12 @@ func (s *Service) releaseHold(r *server.Request, ref client.HoldRef) error {
 
 // release gives back the seats of a hold. It also succeeds if the hold has already ended.
 func (s *Service) release(ctx context.Context, ref client.HoldRef) error {
+	return s.releaseWith(ctx, ref, s.cfg.Checkout.Release)
+}
+
+func (s *Service) releaseWith(ctx context.Context, ref client.HoldRef, release func(context.Context, client.HoldRef) error) error {
 	ref.CoolDown = true
-	err := s.cfg.Checkout.Release(ctx, ref)
+	err := release(ctx, ref)
 	if errors.Is(err, holdfast.HoldReleased) || errors.Is(err, holdfast.HoldExpired) {
 		err = nil
 	}

@@ -68,7 +68,7 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 	}
 	ShowTimer(p, h, session)
 	if held {
-		v.Hold = present.Hold(p, h)
+		v.Hold = present.Hold(p, h.Alone())
 		v.Hold.Seats = WithPriceTypeChoices(p, h, v.Hold.Seats)
 		return p.Render(http.StatusOK, func(w io.Writer) error { return render(w, p.Frame) })
 	}
@@ -278,7 +278,7 @@ func (s *Service) holdForm(p *server.PageRequest) error {
 	if len(counts) == 0 && slices.ContainsFunc(open.Seats, isGone) {
 		p.SetNotice(page.NoticeInfo, p.Locale.Text("These seats replace your previous selection."))
 	}
-	p.SetCookie(CookieHold, h.ID.String(), server.VisitorLife)
+	rememberNewHold(p.Request, h.ID)
 	if err := s.setListPriceTypes(p, h, counts); err != nil {
 		return p.RedirectError(err, "/checkout") // the tickets are held, and it offers the price types again
 	}
@@ -304,7 +304,11 @@ func (s *Service) releaseForm(p *server.PageRequest) error {
 		return p.Redirect("/seats")
 	}
 	ref.Hold = h.ID
-	if err := s.release(p.Context(), ref); err != nil {
+	release := s.cfg.Checkout.Release
+	if p.PostForm.Has("all") && len(h.Basket) > 0 {
+		release = s.cfg.Checkout.ReleaseBasket
+	}
+	if err := s.releaseWith(p.Context(), ref, release); err != nil {
 		return p.RedirectError(err, "/checkout")
 	}
 	p.SetNotice(page.NoticeSuccess, p.Locale.Text("Your seats were released. Nothing was charged."))

@@ -37,7 +37,7 @@ func (s *Service) holdWish(p *server.PageRequest, w *seatwish.Wish, replace bool
 	switch status, _ := server.HTTPError(err); {
 	case err == nil:
 		queuehttp.DropSavedWish(p)
-		p.SetCookie(CookieHold, h.ID.String(), server.VisitorLife)
+		rememberNewHold(p.Request, h.ID)
 		return p.Redirect("/checkout")
 	case refused && refusal.Outcome == holdfast.BuyerHasHold && p.Event.SharesRoom():
 		return p.Redirect("/dates")

@@ -102,6 +102,12 @@ func buying() []State {
 			v.Timer = nil
 		}),
 		checkout("details", func(*page.CheckoutView) {}),
+		checkout("basket", func(v *page.CheckoutView) {
+			v.OtherDates = []page.CheckoutDate{{Event: otherDate("derby").EventHead, Seats: v.Hold.Seats}}
+			v.MayAddDate = true
+			v.LacksTransfer = true
+		}),
+		otherDates(),
 		checkout("chosen-price", func(v *page.CheckoutView) {
 			v.HasAmountFields = true
 			v.Hold.Seats[0].OwnPrice = &page.PriceField{Field: "price-1", Value: "89.00", Min: euros(500), Max: euros(20000), HasSurcharge: true,

@@ -126,7 +126,7 @@ form?.addEventListener('submit', async e => {
   // A code that is typed but not applied counts too, and its answer shows what is left to pay.
   if (e.submitter?.value.startsWith('voucher') || form.elements.voucher?.value.trim()) return void swapRepriced('voucher');
   if (['promo', 'prices'].includes(e.submitter?.value)) swapRepriced(document.activeElement.id || e.submitter.id);
-  if (['promo', 'prices', 'time', 'edit', 'seats', 'transfer'].includes(e.submitter?.value)) return;
+  if (/^(promo|prices|time|edit|seats|transfer|dates|remove)\b/.test(e.submitter?.value ?? '')) return;
   if (amounts.some(input => input.value !== input.defaultValue)) return; // the answer shows the new total first
   e.preventDefault();
   if (data.provider === 'stripe' && !stripe) return cannotLoad();
