@@ -266,8 +266,9 @@ func (s *state) addSeasonsToView(e *event, v *view.Event) {
 	}
 	for _, link := range r.links {
 		game := s.events[link.game]
-		v.Games = append(v.Games, view.Game{EventRef: game.ref(), Starts: game.spec.Details.Starts, Cancelled: game.isCancelled(),
-			Open: r.Open.Has(link.index)})
+		listed := view.NewGame(game.ref(), game.spec, e.spec)
+		listed.Open = r.Open.Has(link.index)
+		v.Games = append(v.Games, listed)
 	}
 	for i := 0; i < len(v.Prices) && r.sellsSeats(); i++ {
 		v.Prices[i] = r.current.price(holdfast.TierIndex(i/e.spec.PriceTypes()), v.Prices[i], e.spec.Currency)

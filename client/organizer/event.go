@@ -14,7 +14,9 @@ type Event struct {
 	Event        string             `json:"event"`
 	Name         string             `json:"name"`
 	Title        string             `json:"title"`
-	Show         string             `json:"show"` // events with the same show are its dates
+	ShowTitle    string             `json:"show_title,omitempty"` // if the date has its own title
+	IsSeason     bool               `json:"is_season,omitempty"`  // it sells one ticket for several dates of its show
+	Show         string             `json:"show"`                 // events with the same show are its dates
 	Organization string             `json:"organization,omitempty"`
 	Shard        holdfast.ShardID   `json:"shard"`
 	DoorsAt      *time.Time         `json:"doors_at,omitempty"`
@@ -131,8 +133,9 @@ type Plan struct {
 type DatePlan struct {
 	Name   string `json:"name"`
 	Action string `json:"action"`
-	// Its start and its venue in words, as they are afterwards or, for a date that is deleted, before.
-	Label string `json:"label"`
+	// Its own title, its start and its venue in words, as they are afterwards or, for a date that is deleted, before.
+	Label    string `json:"label"`
+	IsSeason bool   `json:"is_season,omitempty"`
 }
 
 // Impact is something that changes for people who have tickets.

@@ -37,7 +37,9 @@ type EventSummary struct {
 	Organization string           `json:"organization,omitempty"`
 	Name         string           `json:"name"`
 	Title        string           `json:"title"`
-	Show         string           `json:"show"` // events with the same show are its dates
+	ShowTitle    string           `json:"show_title,omitempty"` // if the date has its own title
+	IsSeason     bool             `json:"is_season,omitempty"`  // it sells one ticket for several dates of its show
+	Show         string           `json:"show"`                 // events with the same show are its dates
 	Published    bool             `json:"published"`
 	Shard        holdfast.ShardID `json:"shard"`
 }

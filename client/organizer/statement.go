@@ -35,7 +35,9 @@ type Statement struct {
 
 // StatementDate is one date's share of a statement.
 type StatementDate struct {
-	Event     string    `json:"event"` // its name
+	Event     string    `json:"event"`               // its name
+	Title     string    `json:"title,omitempty"`     // its own
+	IsSeason  bool      `json:"is_season,omitempty"` // beside its games it has no capacity, because its seats are theirs
 	Starts    time.Time `json:"starts,omitzero"`
 	DayOnly   bool      `json:"day_only,omitempty"` // the time is to be announced, and the start is the beginning of the day
 	TimeZone  string    `json:"time_zone,omitempty"`

@@ -30,6 +30,14 @@ func (s Spec) WithShowTexts() Spec {
 // ShowTitle returns the title of the event's show. It is the event's, unless the date has its own.
 func (s *Spec) ShowTitle() string { return cmp.Or(s.Details.ShowTitle, s.Title) }
 
+// OwnTitle returns the event's title if it is the date's own, and otherwise "".
+func (s *Spec) OwnTitle() string {
+	if s.Details.ShowTitle == "" {
+		return ""
+	}
+	return s.Title
+}
+
 // FullTitle returns the event's title, or else its name, and after it the show's title if that is another. It is for places
 // that have one line.
 func (s *Spec) FullTitle() string { return JoinTitles(cmp.Or(s.Title, s.Name), s.Details.ShowTitle) }

@@ -914,6 +914,8 @@ components:
               id: {type: string}
               name: {type: string}
               title: {type: string}
+              show_title: {type: string, description: 'The title of its show, if the date has its own.'}
+              season: {type: boolean, description: It is a season whose show has no published date. Other seasons are named by their games.}
               starts_ms: {type: integer}
               day_only: {type: boolean, description: 'The time of day is still to be announced, and the start is the beginning of the day.'}
             type: object
@@ -1030,6 +1032,20 @@ components:
         id: {type: string}
         name: {type: string}
         title: {type: string}
+        show_title: {type: string, description: 'The title of its show, if the date has its own.'}
+        games:
+          items:
+            properties:
+              name: {type: string}
+              title: {type: string, description: its own}
+              starts_ms: {type: integer}
+              day_only: {type: boolean, description: 'The time of day is still to be announced, and the start is the beginning of the day.'}
+              included: {type: boolean, description: 'A season ticket that is bought now covers it: it has not begun, and is not cancelled.'}
+            type: object
+            required: [name, included]
+          type: array
+          description: 'Present if the event is a season: one ticket for several dates. Its prices are for the included games.'
+        seasons: {items: {type: string}, type: array, description: Names of the published seasons that include this date.}
         details: {$ref: '#/components/schemas/Details'}
         currency: {type: string}
         sale: {type: string, enum: [draft, open, paused, closed]}
@@ -1984,6 +2000,8 @@ components:
         event: {type: string, description: its id}
         name: {type: string}
         title: {type: string}
+        show_title: {type: string, description: 'The title of its show, if the date has its own.'}
+        season: {type: boolean, description: 'It is a season. Its start is that of the next game, while one is to come.'}
         starts_ms: {type: integer}
         day_only: {type: boolean, description: 'The time of day is still to be announced, and the start is the beginning of the day.'}
         past: {type: boolean}

@@ -3250,7 +3250,8 @@ components:
       properties:
         name: {type: string}
         action: {type: string}
-        label: {type: string, description: 'Its start and its venue in words, as they are afterwards or, for a date that is deleted, before.'}
+        label: {type: string, description: 'Its own title, its start and its venue in words, as they are afterwards or, for a date that is deleted, before.'}
+        is_season: {type: boolean}
       type: object
       required: [name, action, label]
       description: DatePlan is what the file of a show would do to one date.
@@ -3483,6 +3484,8 @@ components:
         event: {type: string}
         name: {type: string}
         title: {type: string}
+        show_title: {type: string, description: if the date has its own title}
+        is_season: {type: boolean, description: it sells one ticket for several dates of its show}
         show: {type: string, description: events with the same show are its dates}
         organization: {type: string}
         shard: {type: integer}
@@ -3556,6 +3559,8 @@ components:
         organization: {type: string}
         name: {type: string}
         title: {type: string}
+        show_title: {type: string, description: if the date has its own title}
+        is_season: {type: boolean, description: it sells one ticket for several dates of its show}
         show: {type: string, description: events with the same show are its dates}
         published: {type: boolean}
         shard: {type: integer}
@@ -5520,6 +5525,8 @@ components:
         event: {type: string}
         name: {type: string}
         title: {type: string}
+        show_title: {type: string, description: if the date has its own title}
+        is_season: {type: boolean, description: it sells one ticket for several dates of its show}
         show: {type: string, description: events with the same show are its dates}
         organization: {type: string}
         shard: {type: integer}
@@ -5706,6 +5713,8 @@ components:
     StatementDate:
       properties:
         event: {type: string, description: its name}
+        title: {type: string, description: its own}
+        is_season: {type: boolean, description: 'beside its games it has no capacity, because its seats are theirs'}
         starts: {type: string, format: date-time}
         day_only: {type: boolean, description: 'the time is to be announced, and the start is the beginning of the day'}
         time_zone: {type: string}

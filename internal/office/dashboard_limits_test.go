@@ -135,7 +135,7 @@ func TestAFormCreatesALimitedNumberOfCodes(t *testing.T) {
 	}
 }
 
-func TestAnEventFileComesWithUpToThreeOthers(t *testing.T) {
+func TestAnEventFileComesWithUpToElevenOthers(t *testing.T) {
 	s := newSite(t)
 	f := s.as(holdfast.RoleOwner).form("/dashboard/new/file").
 		attach("files", "e.yaml", []byte("name: ball\ncurrency: eur\ntiers: [{name: all, price: 5}]\n"+
@@ -147,7 +147,10 @@ func TestAnEventFileComesWithUpToThreeOthers(t *testing.T) {
 	if got := s.named("ball").Total.Capacity(); got != 7 {
 		t.Errorf("the event has %d seats, want the 7 of its plan", got)
 	}
-	f.attach("files", "more.md", []byte("More")).send().is(422, "at most 4 files")
+	for i := range 9 {
+		f.attach("files", fmt.Sprintf("more-%d.md", i), []byte("More"))
+	}
+	f.send().is(422, "at most 12 files")
 }
 
 func TestTheSlugOfACopyHasItsDayHoweverLongTheTitleIs(t *testing.T) {

@@ -20,12 +20,12 @@ import (
 
 func eventExample(a *cli.App) *command {
 	examples := map[string][]byte{"arena": eventexample.Arena, "theatre": eventexample.Theatre, "show": eventexample.Show,
-		"festival": eventexample.Festival, "tour": eventexample.Tour}
+		"festival": eventexample.Festival, "tour": eventexample.Tour, "club": eventexample.Club}
 	c := newCommand(a, &cobra.Command{
-		Use:       "[arena|theatre|show|festival|tour]",
-		Short:     "Print an example event file: an arena, a theatre with a presale, a show with dates, a festival or a tour",
+		Use:       "[arena|theatre|show|festival|tour|club]",
+		Short:     "Print an example event file: an arena, a theatre with a presale, a show with dates, a festival, a tour or a club",
 		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
-		ValidArgs: []string{"arena", "theatre", "show", "festival", "tour"},
+		ValidArgs: []string{"arena", "theatre", "show", "festival", "tour", "club"},
 	})
 	c.run = func() error {
 		_, err := a.Out.Write(examples[cmp.Or(strings.Join(c.args, ""), "arena")])

@@ -100,8 +100,20 @@ func (b *Brand) Event(l *locale.Locale, e *view.Event) *view.Event {
 	}
 	translated := *e
 	translated.Spec = *b.Spec(l, &e.Spec)
+	translated.Games = b.Games(l, e.Games)
 	translated.Layout = e.Layout.WithNames(&translated.Spec)
 	return &translated
+}
+
+// Games is like Event for the games of a season.
+func (b *Brand) Games(l *locale.Locale, games []view.Game) []view.Game {
+	games = slices.Clone(games)
+	for i := range games {
+		for _, text := range []*string{&games[i].Title, &games[i].Venue.Name, &games[i].Venue.City, &games[i].Venue.Address} {
+			*text = b.Text(l, *text)
+		}
+	}
+	return games
 }
 
 // Spec is like Event for a description.

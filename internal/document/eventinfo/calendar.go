@@ -37,10 +37,10 @@ type CalendarEntry struct {
 }
 
 // CalendarEntries returns the entries of an event, or none if it has no start time. An event that lists days has one for
-// each: see OnDays. Those of a cancelled event are withdrawn.
+// each: see OnDays. Those of a cancelled event are withdrawn. A season has none: see GameEntries.
 func CalendarEntries(spec *eventspec.Spec) (entries []CalendarEntry) {
 	days := spec.Days
-	if d := &spec.Details; len(days) == 0 && d.Starts.IsSet() {
+	if d := &spec.Details; len(days) == 0 && d.Starts.IsSet() && !spec.IsSeason() {
 		ends := cmp.Or(d.Ends.UnixMs, d.Starts.UnixMs+durationDefault.Milliseconds())
 		days = []eventspec.Day{{Starts: d.Starts, Ends: eventspec.LocalTime{UnixMs: ends}}}
 	}
@@ -124,7 +124,7 @@ func Calendar(entries []CalendarEntry, site string, now time.Time, l *locale.Loc
 		if d.Contact.Email != "" { // RFC 5546: calendars accept a change only from the entry's organizer
 			line("ORGANIZER", "mailto:"+d.Contact.Email)
 		}
-		text("SUMMARY", strings.TrimSuffix(Title(e.spec)+": "+e.day.Name, ": "))
+		text("SUMMARY", strings.TrimSuffix(e.spec.FullTitle()+": "+e.day.Name, ": "))
 		text("LOCATION", Where(e.spec))
 		if d.Doors.IsSet() && !e.day.Starts.DayOnly && e.day.Starts.UnixMs == d.Starts.UnixMs {
 			text("DESCRIPTION", l.Text("Doors open at {value}", "value", TimeOfDay(d.Doors, e.spec, l)))

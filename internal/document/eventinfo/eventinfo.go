@@ -30,11 +30,14 @@ func VenueTime(t eventspec.LocalTime, zone string) time.Time {
 }
 
 // When formats the event's start, such as "Friday, 12 March 2027, 19:30", and its end too if that is on a later day. It
-// returns "" if no start is set.
+// returns "" if no start is set. Of a season it names the first day.
 func When(spec *eventspec.Spec, l *locale.Locale) string {
 	d := &spec.Details
 	if !d.Starts.IsSet() {
 		return ""
+	}
+	if spec.IsSeason() {
+		return l.Text("Season from {day}", "day", l.Day(VenueTime(d.Starts, spec.TimeZone.Name)))
 	}
 	text := Start(d.Starts, spec.TimeZone.Name, l)
 	if d.Ends.IsSet() && isOtherDay(d.Ends, spec) {
@@ -102,6 +105,16 @@ func CityAndVenue(spec *eventspec.Spec) string { return spec.Details.Venue.Short
 // WhenAndWhere names a date of a show, such as "Friday, 12 March 2027, 19:30 · Leeds, City Hall".
 func WhenAndWhere(spec *eventspec.Spec, l *locale.Locale) string {
 	return strings.Trim(When(spec, l)+" · "+CityAndVenue(spec), " ·")
+}
+
+// TitleAndWhen tells a date from the others of its show: it is When, after the date's own title if it has one.
+func TitleAndWhen(spec *eventspec.Spec, l *locale.Locale) string {
+	return strings.Trim(spec.OwnTitle()+" · "+When(spec, l), " ·")
+}
+
+// DateLabel is WhenAndWhere, after the date's own title if it has one.
+func DateLabel(spec *eventspec.Spec, l *locale.Locale) string {
+	return strings.Trim(spec.OwnTitle()+" · "+WhenAndWhere(spec, l), " ·")
 }
 
 // SamePlace reports whether two dates are in one city or, if one names no city, at one venue.

@@ -27,10 +27,10 @@ const (
 )
 
 // StructuredData returns the event in schema.org format, for search engines. It returns nil if the event lacks a date
-// or a venue, since both are required. image is a URL and may be empty.
+// or a venue, since both are required, and for a season, whose games each have their own. image is a URL and may be empty.
 func StructuredData(spec *eventspec.Spec, url, image string, offers []Offer) map[string]any {
 	d := &spec.Details
-	if !d.Starts.IsSet() || d.Venue.Name == "" {
+	if !d.Starts.IsSet() || d.Venue.Name == "" || spec.IsSeason() {
 		return nil
 	}
 	event := map[string]any{
@@ -52,6 +52,9 @@ func StructuredData(spec *eventspec.Spec, url, image string, offers []Offer) map
 	} else if from := spec.Postponed.From(); from.IsSet() {
 		event["eventStatus"] = "https://schema.org/EventRescheduled"
 		event["previousStartDate"] = dateOrDateTime(from, spec)
+	}
+	if d.ShowTitle != "" {
+		event["superEvent"] = map[string]any{"@type": "EventSeries", "name": d.ShowTitle}
 	}
 	if image != "" {
 		event["image"] = []string{image}

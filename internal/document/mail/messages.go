@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
@@ -49,11 +50,33 @@ type messageView struct {
 // dateView is one date of a show, with the tickets for it. All but Title may be empty.
 type dateView struct {
 	Title, When, Doors, Where, Performers string
+	ShowTitle                             string // if Title is the date's own
 	Seats                                 []seatView
 
 	event   holdfast.EventID
 	spec    *eventspec.Spec
 	tickets []ordersummary.Ticket
+	games   []view.Game // of a season
+}
+
+// gamesOfTickets returns the games to which the valid season tickets admit.
+func (d *dateView) gamesOfTickets() []view.Game {
+	var valid []holdfast.Ticket
+	for _, t := range d.tickets {
+		if t.Valid() {
+			valid = append(valid, t.Ticket)
+		}
+	}
+	return eventinfo.GamesOf(d.games, valid...)
+}
+
+// changedGames returns the games whose calendar entries an email about a change of the season replaces: the cancelled ones too.
+func (d *dateView) changedGames() []view.Game {
+	var tickets []holdfast.Ticket
+	for _, t := range d.tickets {
+		tickets = append(tickets, t.Ticket)
+	}
+	return slices.DeleteFunc(eventinfo.GamesOf(d.games, tickets...), func(game view.Game) bool { return !game.Open && !game.Cancelled })
 }
 
 // visit returns the event on the days of the tickets.
@@ -406,11 +429,11 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	subject string) (message Message, err error) {
 	tr := v.Locale
 	site := v.Site
-	v.Subject = tr.Text(subject, "title", data.Title)
+	v.Subject = tr.Text(subject, "title", data.Spec.FullTitle())
 	isCancellation := reason == holdfast.NotificationEventCancelled
 	isOfOneDate := !slices.ContainsFunc(v.Dates, func(d *dateView) bool { return d.event != data.Event.ID && data.changesDate(d.event) })
 	if starts := data.Spec.Details.Starts; isCancellation && isOfOneDate && starts.IsSet() { // its reader may have other dates
-		v.Subject = tr.Text("{title} on {day} is cancelled", "title", data.Title,
+		v.Subject = tr.Text("{title} on {day} is cancelled", "title", data.Spec.FullTitle(),
 			"day", tr.Day(eventinfo.VenueTime(starts, data.Spec.TimeZone.Name)))
 	}
 	v.addEventChanges(data, reason)
@@ -428,7 +451,7 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	}
 	for _, date := range v.Dates {
 		visit := date.visit()
-		date.When = eventinfo.When(visit, tr)
+		date.When = cmp.Or(eventinfo.NextGame(date.spec, date.gamesOfTickets(), time.Now(), tr), eventinfo.When(visit, tr))
 		date.Doors = eventinfo.TimeOfDay(visit.Details.Doors, visit, tr)
 		date.Where = eventinfo.Where(date.spec)
 		date.Performers = strings.Join(date.spec.Details.Performers, ", ")
@@ -454,10 +477,12 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 		switch {
 		case isNew, reason == holdfast.NotificationExchanged, slices.Contains(reasonsThatRestoreTickets, reason):
 			if slices.ContainsFunc(date.tickets, func(t ordersummary.Ticket) bool { return t.Valid() && !t.AddOn }) {
-				entries = append(entries, eventinfo.CalendarEntries(date.visit())...)
+				games := eventinfo.GamesToCome(date.gamesOfTickets(), time.Now())
+				entries = slices.Concat(entries, eventinfo.CalendarEntries(date.visit()), eventinfo.GameEntries(date.spec, games))
 			}
 		case data.changesDate(date.event):
-			entries = slices.Concat(entries, eventinfo.CalendarEntries(date.visit()), eventinfo.CalledOffEntries(date.spec))
+			entries = slices.Concat(entries, eventinfo.CalendarEntries(date.visit()), eventinfo.CalledOffEntries(date.spec),
+				eventinfo.GameEntries(date.spec, date.changedGames()))
 		}
 	}
 	message.Calendar = eventinfo.Calendar(append(entries, data.withdrawn...), site, time.Now(), tr)
@@ -504,7 +529,7 @@ func (v *messageView) addEventChanges(data *messageData, main holdfast.Notificat
 	for _, date := range v.Dates {
 		if data.changesDate(date.event) {
 			v.Paragraphs = append(v.Paragraphs, tr.Text("This is about your tickets for {date}.",
-				"date", cmp.Or(eventinfo.When(date.spec, tr), date.Title)))
+				"date", cmp.Or(eventinfo.TitleAndWhen(date.spec, tr), date.Title)))
 		}
 	}
 }

@@ -69,7 +69,7 @@ func (data *messageData) names(reason holdfast.NotificationReason, t orderTicket
 func (data *messageData) label(t orderTicket, tr *locale.Locale) string {
 	label := labelWithDays(t.Ticket, t.order.Spec, tr)
 	if slices.ContainsFunc(data.orders(), func(o ordersummary.Summary) bool { return o.Event.ID != t.order.Event.ID }) {
-		label += " · " + cmp.Or(eventinfo.When(t.order.Spec, tr), t.order.Title)
+		label += " · " + cmp.Or(eventinfo.TitleAndWhen(t.order.Spec, tr), t.order.Title)
 	}
 	return label
 }
@@ -214,7 +214,8 @@ func (v *messageView) dateOf(order *ordersummary.Summary) *dateView {
 			return date
 		}
 	}
-	date := &dateView{Title: order.Title, event: order.Event.ID, spec: order.Spec}
+	date := &dateView{Title: order.Title, ShowTitle: order.Spec.Details.ShowTitle, event: order.Event.ID, spec: order.Spec,
+		games: order.Games}
 	v.Dates = append(v.Dates, date)
 	return date
 }

@@ -286,7 +286,8 @@ func (r *Receipts) withdrawnEntries(ctx context.Context, ended *ordersummary.Sum
 		if t.AddOn {
 			return nil
 		}
-		return eventinfo.CalendarEntries(eventinfo.OnDays(ended.Spec, t.Days))
+		games := eventinfo.GamesToCome(eventinfo.GamesOf(ended.Games, t), time.Now())
+		return append(eventinfo.CalendarEntries(eventinfo.OnDays(ended.Spec, t.Days)), eventinfo.GameEntries(ended.Spec, games)...)
 	}
 	for _, t := range order.Tickets {
 		if !t.Valid() {
@@ -432,8 +433,10 @@ func newMessageData(p ordersummary.Purchase, topics []holdfast.EmailTopic, words
 // translate gives the events the organizer's texts in a language. data.brand must be set.
 func (data *messageData) translate(l *locale.Locale) {
 	data.Summary = data.WithTexts(data.brand.Spec(l, data.Spec))
+	data.Games = data.brand.Games(l, data.Games)
 	for i, order := range data.purchase.Summaries {
 		data.purchase.Summaries[i] = order.WithTexts(data.brand.Spec(l, order.Spec))
+		data.purchase.Summaries[i].Games = data.brand.Games(l, order.Games)
 	}
 	for i, game := range data.games {
 		data.games[i] = game.WithTexts(data.brand.Spec(l, game.Spec))

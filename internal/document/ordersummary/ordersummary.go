@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
 // Summary is the current state of an order, with the names that its event gives to its parts.
@@ -19,6 +20,8 @@ type Summary struct {
 	// Spec and Layout are the event's, and must not be modified.
 	Spec   *eventspec.Spec
 	Layout *eventspec.Layout
+	// Games are those of a season, by holdfast.GameIndex. Only an OrderReader sets them.
+	Games []view.Game
 	// Tickets are Order.Tickets with their names.
 	Tickets []Ticket
 }
@@ -37,7 +40,9 @@ func (s Summary) WithTexts(spec *eventspec.Spec) Summary {
 	if spec == s.Spec {
 		return s
 	}
-	return New(s.Order, *spec, s.Layout.WithNames(spec))
+	translated := New(s.Order, *spec, s.Layout.WithNames(spec))
+	translated.Games = s.Games
+	return translated
 }
 
 // Days returns the days of a festival that the order is about: those of its valid tickets or, if there are none, of all its

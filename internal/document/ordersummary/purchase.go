@@ -56,7 +56,7 @@ func (p *Purchase) Bill(l *locale.Locale) Bill {
 		date := &p.Summaries[slices.IndexFunc(p.Summaries, func(s Summary) bool { return s.Event.ID == item.Event })]
 		items[i] = newLineItem(date.Spec, date.Layout, item)
 		if hasSeveralDates {
-			items[i].Date = eventinfo.When(date.Spec, l)
+			items[i].Date = eventinfo.TitleAndWhen(date.Spec, l)
 		}
 	}
 	return billOf(&p.Breakdown, items, p.Summaries[0].Spec)
@@ -158,12 +158,12 @@ func (p *Purchase) EndedTickets(l *locale.Locale) (all []EndedTicket) {
 		}
 		ended := EndedTicket{Label: t.LabelIn(l), Name: t.Name, Status: l.Text(cmp.Or(endedTexts[t.Status], locale.Message("Not paid")))}
 		if p.SpansDates() {
-			ended.Date = eventinfo.When(t.Order.Spec, l)
+			ended.Date = eventinfo.TitleAndWhen(t.Order.Spec, l)
 		}
 		if next, ok := p.Successor(t); ok {
 			label := next.LabelIn(l)
 			if next.Order.Event.ID != t.Order.Event.ID {
-				label += " · " + eventinfo.When(next.Order.Spec, l)
+				label += " · " + eventinfo.TitleAndWhen(next.Order.Spec, l)
 			}
 			ended.Successor = l.Text("Replaced by {ticket}", "ticket", label)
 		}

@@ -51,7 +51,9 @@ func (reader *OrderReader) summarize(ctx context.Context, ref holdfast.EventRef,
 	if err != nil {
 		return Summary{}, err
 	}
-	return New(order, event.Spec, event.Layout), nil
+	summary := New(order, event.Spec, event.Layout)
+	summary.Games = event.Games
+	return summary, nil
 }
 
 // ValidTicketsOfBuyer reads the valid tickets of an order, and of the event's other orders with its email address.

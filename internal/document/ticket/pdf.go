@@ -89,7 +89,7 @@ func (p *Printer) CombinedPDF(sets []Set, paper Paper, l *locale.Locale) ([]byte
 			return nil, err
 		}
 	}
-	file, missing := document.Finish(eventinfo.Title(sets[0].Spec)+" · "+sets[0].Code.String(), l.Tag)
+	file, missing := document.Finish(sets[0].Spec.FullTitle()+" · "+sets[0].Code.String(), l.Tag)
 	p.report(sets[0].Order, missing)
 	return file, nil
 }
@@ -237,7 +237,7 @@ func (s *sheet) drawA4(t Printable) error {
 	plain := pdf.Style{Size: 11, Colour: muted, Lines: 2}
 	y := d.Text(left, s.drawHead(), width, pdf.Style{Size: 22, Bold: true, Colour: ink, Lines: 3},
 		eventinfo.Title(spec))
-	y = d.Text(left, y, width, plain, strings.Join(details.Performers, ", "))
+	y = d.Text(left, y, width, plain, joinParts([]string{details.ShowTitle, strings.Join(details.Performers, ", ")}))
 	y = d.Text(left, y+gap, width, pdf.Style{Size: 14, Bold: true, Colour: rgba(palette.Accent), Lines: 2},
 		eventinfo.When(spec, l))
 	if days := t.ValidOn(l); days != "" {

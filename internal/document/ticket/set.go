@@ -249,8 +249,11 @@ func withValues(fields []Field) []Field {
 	return slices.DeleteFunc(fields, func(f Field) bool { return f.Value == "" })
 }
 
-// ValidOn returns a line such as "Valid on: Friday, Sunday", or "" if the event lists no days.
+// ValidOn returns a line such as "Valid on: Friday, Sunday", or "" if the event lists no days and is no season.
 func (t Printable) ValidOn(l *locale.Locale) string {
+	if t.Season != nil {
+		return l.Text("Season ticket for {games}", "games", l.Plural(int64(t.Season.Games.Len()), "game", "games"))
+	}
 	if t.DayNames == "" {
 		return ""
 	}

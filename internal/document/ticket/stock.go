@@ -39,7 +39,7 @@ func (s *sheet) drawStock(t Printable) error {
 		test = testText(s.l)
 	}
 	line(stockMargin-3, pdf.Style{Size: 8, Bold: test != ""}, test, s.Organizer(s.l))
-	title := eventinfo.Title(s.Spec)
+	title := s.Spec.FullTitle()
 	titleStyle := pdf.Style{Size: 15, Bold: true}
 	if len([]rune(title)) > 32 {
 		titleStyle = pdf.Style{Size: 10, Bold: true, Lines: 2}

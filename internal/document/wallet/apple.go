@@ -145,7 +145,7 @@ func (a *appleIssuer) describe(set ticket.Set, t ticket.Printable, l *locale.Loc
 		"groupingIdentifier": set.Order.Event().String(),
 		"organizationName":   organizer(set, l),
 		"logoText":           organizer(set, l),
-		"description":        title,
+		"description":        set.Spec.FullTitle(),
 		"backgroundColor":    appleColour(palette.Brand),
 		"foregroundColor":    appleColour(palette.OnBrand),
 		"labelColor":         appleColour(palette.OnBrand),
@@ -154,7 +154,7 @@ func (a *appleIssuer) describe(set ticket.Set, t ticket.Printable, l *locale.Loc
 		},
 		"eventTicket": object{
 			"headerFields":    appleFields(field("position", "", t.OneOf(l))),
-			"primaryFields":   appleFields(field("event", details.Venue.Name, title)),
+			"primaryFields":   appleFields(field("event", strings.Trim(details.ShowTitle+" · "+details.Venue.Name, " ·"), title)),
 			"secondaryFields": appleFields(front...),
 			"auxiliaryFields": appleFields(append(t.SeatFields(l), field("days", l.Text("Days"), t.DayNames))...),
 			"backFields": appleFields(slices.Concat([]ticket.Field{

@@ -172,7 +172,7 @@ func (g *googleIssuer) class(set ticket.Set, l *locale.Locale, textBytes int) ob
 	class := object{
 		"issuerName":   cut(organizer(set, l), textBytes),
 		"reviewStatus": "UNDER_REVIEW",
-		"eventName":    localized(cut(eventinfo.Title(set.Spec), textBytes), l),
+		"eventName":    localized(cut(set.Spec.FullTitle(), textBytes), l),
 	}
 	if colour := set.Brand.Look(l).Colour; colour != "" {
 		class["hexBackgroundColor"] = colour

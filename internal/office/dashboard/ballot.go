@@ -51,7 +51,7 @@ func (d *Dashboard) ballotPage(req *request) error {
 	}
 	starts := map[string]string{}
 	for _, date := range req.Dates {
-		starts[date.Event.Name] = eventinfo.WhenAndWhere(&date.Event.Spec, locale.English)
+		starts[date.Event.Name] = eventinfo.DateLabel(&date.Event.Spec, locale.English)
 	}
 	for i, row := range demand.Dates {
 		demand.Dates[i].Name = cmp.Or(starts[row.Name], row.Name)

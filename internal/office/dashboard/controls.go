@@ -67,7 +67,9 @@ func openSale(req *request) (string, error) {
 		if err := req.loadDates(); err != nil {
 			return "", err
 		}
-		dates = req.Dates
+		dates = slices.DeleteFunc(slices.Clone(req.Dates), func(date *request) bool { // a season has a sale of its own
+			return date.Event.Spec.IsSeason() != req.Event.Spec.IsSeason()
+		})
 	}
 	dates = slices.DeleteFunc(slices.Clone(dates), func(date *request) bool { return !date.WaitsToBeOpened() })
 	if len(dates) == 0 {

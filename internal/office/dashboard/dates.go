@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
@@ -31,6 +32,26 @@ func (req *request) loadDates() error {
 	return err
 }
 
+// CountOfDates returns a text such as "26 dates and 1 season".
+func (*request) CountOfDates(all []*request) string {
+	var dates, seasons int64
+	for _, date := range all {
+		if date.Event.Spec.IsSeason() {
+			seasons++
+		} else {
+			dates++
+		}
+	}
+	switch l := locale.English; {
+	case seasons == 0:
+		return l.Plural(dates, "date", "dates")
+	case dates == 0:
+		return l.Plural(seasons, "season", "seasons")
+	default:
+		return l.Plural(dates, "date", "dates") + " and " + l.Plural(seasons, "season", "seasons")
+	}
+}
+
 // IsShow reports whether the event is one of several dates.
 func (req *request) IsShow() bool { return len(req.Event.Dates) > 0 }
 
@@ -39,13 +60,13 @@ func (req *request) DraftDates() []*request {
 	return slices.DeleteFunc(slices.Clone(req.Dates), func(date *request) bool { return !date.IsDraft() })
 }
 
-// showSeats are the sums of the dates that are not cancelled.
+// showSeats are the sums of the dates that are not cancelled. Each includes the seats of its season tickets.
 type showSeats struct{ Sold, OnHold, Available int }
 
 // SeatsOfShow adds up req.Dates.
 func (req *request) SeatsOfShow() (sum showSeats) {
 	for _, date := range req.Dates {
-		if e := date.Event; e.Spec.Status != eventspec.StatusCancelled {
+		if e := date.Event; e.Spec.Status != eventspec.StatusCancelled && !e.Spec.IsSeason() {
 			onHold := e.OnHold(time.Now().UnixMilli())
 			sum.Sold += e.Total.Sold
 			sum.OnHold += onHold
@@ -81,6 +102,12 @@ func (req *request) DateLinks() (links []dateLink) {
 		if date.StartsMs != 0 {
 			text = eventinfo.ShortStart(timezone.In(date.StartsMs, date.TimeZone), date.DayOnly, "Mon 2 Jan 2006")
 		}
+		if date.IsSeason {
+			text = "Season"
+		}
+		if date.ShowTitle != "" {
+			text = date.Title + " · " + text
+		}
 		links = append(links, dateLink{URL: Path + "/events/" + url.PathEscape(date.Name) + page,
 			Text: strings.TrimSuffix(text+" · "+date.Venue, " · "), IsCurrent: date.ID == req.Event.ID})
 	}
@@ -91,6 +118,9 @@ func (d *Dashboard) datesPage(req *request) error {
 	if err := req.loadDates(); err != nil {
 		return err
 	}
+	isSeason := func(date *request) bool { return date.Event.Spec.IsSeason() }
+	seasons := slices.DeleteFunc(slices.Clone(req.Dates), func(date *request) bool { return !isSeason(date) })
+	req.Dates = append(seasons, slices.DeleteFunc(req.Dates, isSeason)...)
 	var page struct {
 		Kinds   []report.Kind
 		Revenue []holdfast.Money // of each date; nil if the role may not see it

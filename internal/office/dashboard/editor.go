@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net/http"
@@ -69,20 +70,34 @@ func (req *request) Steps() (links []stepLink) {
 	if req.IsDraft() {
 		last.Title = "Publish"
 	}
+	links = append(links, last)
+	if req.Event.Spec.Details.Show != "" && !req.Event.Spec.IsSeason() {
+		links = append(links, stepLink{Path: eventform.DateTexts.Path, Title: eventform.DateTexts.Title})
+	}
+	if req.IsShow() {
+		links = append(links, stepLink{Path: eventform.Seasons.Path, Title: eventform.Seasons.Title})
+	}
 	links = append(
 		links,
-		last,
 		stepLink{Path: eventform.Website.Path, Title: eventform.Website.Title},
 		stepLink{Path: "copy", Title: "Repeat or copy"},
 		stepLink{Path: "file", Title: "Event file"},
 	)
 	for i, link := range links {
 		links[i].Current = req.URL.Path == "/events/"+req.Event.Name+"/edit/"+link.Path ||
-			link.Path == cmp.Or(req.PathValue("step"), eventform.Details.Path) &&
+			link.Path == cmp.Or(req.PathValue("step"), req.firstStep().Path) &&
 				req.Pattern == "GET /events/{event}/edit" ||
 			link.Path == eventform.SeatingPlan.Path && slices.Contains([]string{eventform.ReplaceSeatingPlan.Path, eventform.Seats.Path}, req.PathValue("step"))
 	}
 	return links
+}
+
+// firstStep returns the page with which the editor opens.
+func (req *request) firstStep() *eventform.Step {
+	if req.Event.Spec.IsSeason() {
+		return eventform.Seasons
+	}
+	return eventform.Details
 }
 
 // IsDraft reports whether visitors cannot see the event yet.
@@ -95,8 +110,9 @@ func (req *request) IsDraft() bool {
 }
 
 func (d *Dashboard) editStep(req *request) error {
-	steps := append(slices.Clip(eventform.Steps), eventform.ReplaceSeatingPlan, eventform.Seats, eventform.Website)
-	path := cmp.Or(req.PathValue("step"), "details")
+	steps := append(slices.Clip(eventform.Steps), eventform.ReplaceSeatingPlan, eventform.Seats, eventform.Website,
+		eventform.DateTexts, eventform.Seasons)
+	path := cmp.Or(req.PathValue("step"), req.firstStep().Path)
 	at := slices.IndexFunc(steps, func(s *eventform.Step) bool { return s.Path == path })
 	if at < 0 {
 		return apierror.NotFound("page of the editor")
@@ -113,6 +129,12 @@ func (d *Dashboard) editStep(req *request) error {
 	stored, err := pagedata.File.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err
+	}
+	isThisDate := func(d eventspec.Date) bool { return d.Name == req.Event.Name && !d.IsSeason() }
+	if steps[at] == eventform.DateTexts && (req.Event.IsPast() || !slices.ContainsFunc(stored.Dates, isThisDate)) {
+		return req.redirect("/edit/details", notice{Failed: true, Text: "Only a coming date of a show has texts of its own."})
+	} else if steps[at] == eventform.Seasons && len(stored.Dates) == 0 {
+		return req.redirect("/edit/details", notice{Failed: true, Text: "A season needs a show with dates: add them here first."})
 	}
 	form, err := eventform.New(steps[at], stored.File, req.Event.Name)
 	if err != nil {
@@ -207,7 +229,7 @@ func nextStep(req *request, saved *eventform.Step) string {
 
 // submit handles a submitted step, and reports whether it was saved. Otherwise the page shows the form again.
 func (e *editor) submit(req *request) (saved bool) {
-	if e.Step == eventform.Details || e.Step == eventform.ReplaceSeatingPlan {
+	if e.Step == eventform.Details || e.Step == eventform.DateTexts || e.Step == eventform.ReplaceSeatingPlan {
 		e.readUploads(req)
 	}
 	e.read(req)
@@ -267,7 +289,7 @@ func (e *editor) submit(req *request) (saved bool) {
 }
 
 // forgetOutdatedNames lets the drafts of a show get the URLs of their new days and cities. They are created again, so one with
-// blocked seats keeps its name.
+// blocked seats keeps its name, and so does one that a season lists.
 func (req *request) forgetOutdatedNames(file *eventfile.File) {
 	for i := range file.Dates {
 		d := &file.Dates[i]
@@ -275,7 +297,10 @@ func (req *request) forgetOutdatedNames(file *eventfile.File) {
 			e := date.Event
 			return e.Name == d.Name && date.IsDraft() && e.Total.Blocked+e.Orders+e.Holds == 0
 		}
-		if file.HasOutdatedName(d) && slices.ContainsFunc(req.Dates, isUntouched) {
+		listsIt := func(season eventspec.Date) bool {
+			return season.IsSeason() && !season.Season.AllDates && slices.Contains(season.Season.Season.Games, d.Name)
+		}
+		if !d.IsSeason() && file.HasOutdatedName(d) && slices.ContainsFunc(req.Dates, isUntouched) && !slices.ContainsFunc(file.Dates, listsIt) {
 			d.Name = ""
 		}
 	}
@@ -334,6 +359,11 @@ type review struct {
 	Warnings []string
 	// Token identifies the version that was shown and all that would change, so that a confirmation holds only for that.
 	Token string
+}
+
+// ChangesSeason reports whether a season is among what changes.
+func (r *review) ChangesSeason() bool {
+	return slices.ContainsFunc(r.Dates, func(d organizer.DatePlan) bool { return d.IsSeason })
 }
 
 var errSameMoment = apierror.New(http.StatusConflict, "event_changed",
@@ -398,7 +428,7 @@ func (req *request) changedCapacities(file *eventfile.File) (rows []organizer.Di
 	}
 	for _, next := range file.Events() {
 		at := slices.IndexFunc(req.Dates, func(date *request) bool { return date.Event.Name == next.Name })
-		if at < 0 || req.Dates[at].Event.Spec.Capacity() == next.Capacity() {
+		if at < 0 || next.IsSeason() || req.Dates[at].Event.Spec.Capacity() == next.Capacity() {
 			continue
 		}
 		row := organizer.Difference{Field: "Capacity", Before: count(req.Dates[at].Event.Spec.Capacity()), After: count(next.Capacity())}
@@ -415,9 +445,19 @@ func (req *request) changedCapacities(file *eventfile.File) (rows []organizer.Di
 // fileRequest returns an event file as the operations take it.
 func fileRequest(file *eventfile.File) (in organizer.EventFile, _ error) {
 	described := file.Describe()
+	in.Files = map[string][]byte{}
 	if file.Image != nil {
 		described.Image = &eventfile.Image{File: "image"}
-		in.Files = map[string][]byte{"image": file.Image}
+		in.Files["image"] = file.Image
+	}
+	for _, data := range file.DateImages {
+		hash := fmt.Sprintf("%x", sha256.Sum256(data))
+		in.Files[hash] = data
+		for i, date := range described.Dates {
+			if date.Image != nil && date.Image.SHA256 == hash {
+				described.Dates[i].Image = &eventfile.Image{File: hash}
+			}
+		}
 	}
 	text, err := yaml.Marshal(described)
 	in.File = string(text)
@@ -445,8 +485,17 @@ func (req *request) wording(file *eventfile.File) eventform.Wording {
 		w.Dates[date.Name] = eventinfo.Start(date.Starts, cmp.Or(date.TimeZone, w.TimeZone), locale.English)
 	}
 	for _, date := range req.Dates {
-		if spec := &date.Event.Spec; spec.Details.Starts.IsSet() {
+		if spec := &date.Event.Spec; spec.IsSeason() {
+			w.Dates[spec.Name] = spec.Title
+		} else if spec.Details.Starts.IsSet() {
 			w.Dates[spec.Name] = eventinfo.Start(spec.Details.Starts, spec.TimeZone.Name, locale.English)
+		}
+	}
+	for _, date := range file.Dates {
+		if date.IsSeason() {
+			w.Dates[date.Name] = cmp.Or(date.Title, date.Name)
+		} else if date.Title != "" {
+			w.Dates[date.Name] = date.Title + " · " + w.Dates[date.Name]
 		}
 	}
 	return w

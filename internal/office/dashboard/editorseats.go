@@ -168,7 +168,7 @@ func (e *editor) block(req *request) bool {
 		return false
 	}
 	for _, date := range dates {
-		label := eventinfo.WhenAndWhere(&date.Event.Spec, locale.English)
+		label := eventinfo.DateLabel(&date.Event.Spec, locale.English)
 		for some := range slices.Chunk(names, seatsPerCall(op.Row, names)) {
 			request := organizer.SeatsRequest{EventAction: organizer.EventAction{Event: date.Event.Name}, Seats: some}
 			if _, err := op.Call(req.Context(), req.caller(), request); err != nil {
@@ -210,7 +210,7 @@ func (e *editor) canBlockOn(req *request, dates []*request, layout *eventspec.La
 		}
 		for _, seat := range e.Marked {
 			if name, _ := layout.SeatName(seat); taken[name] {
-				e.Fail("", fmt.Sprintf("%s is held or sold on %s", layout.Label(seat), eventinfo.WhenAndWhere(&date.Event.Spec, locale.English)))
+				e.Fail("", fmt.Sprintf("%s is held or sold on %s", layout.Label(seat), eventinfo.DateLabel(&date.Event.Spec, locale.English)))
 				return false
 			}
 		}

@@ -2,11 +2,12 @@ package dashboard
 
 import (
 	"encoding/base64"
-	"fmt"
 	"html/template"
 	"io"
 	"mime/multipart"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/input/venue"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
@@ -35,8 +36,9 @@ func contentOf(file *multipart.FileHeader) ([]byte, error) {
 // A browser empties a file input when the form is shown again. So a converted file travels on in a hidden input, signed
 // so that it need not be converted again.
 const (
-	keptImage = "kept_image"
-	keptPlan  = "kept_plan"
+	keptImage     = "kept_image"
+	keptDateImage = "kept_date_image" // repeats
+	keptPlan      = "kept_plan"
 )
 
 func (req *request) kept(input string) []byte {
@@ -93,10 +95,18 @@ func (req *request) ImageURL(unsaved []byte) template.URL {
 	if unsaved != nil {
 		return dataURL("image/jpeg", unsaved)
 	}
-	if image := req.Event.Spec.Details.Image; image.Width > 0 {
-		return template.URL(fmt.Sprintf("%s/image?v=%x", req.Base(), image.Hash[:6]))
+	if req.PathValue("step") == eventform.DateTexts.Path {
+		return req.storedImageURL(req.Event.Spec.Details.DateImage)
 	}
-	return ""
+	return req.storedImageURL(req.Event.Spec.Details.Image)
+}
+
+// storedImageURL returns where the event's own image or its show's is, or "" for no image.
+func (req *request) storedImageURL(image eventspec.Image) template.URL {
+	if image.Width == 0 {
+		return ""
+	}
+	return template.URL(req.Base() + "/image?v=" + eventinfo.ImageVersion(image))
 }
 
 func dataURL(kind string, data []byte) template.URL {

@@ -14,9 +14,11 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/input/memfolder"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
@@ -24,11 +26,12 @@ import (
 
 // filePage is the data of the page with an event file.
 type filePage struct {
-	Text     string
-	Version  uint32 // of the event that the text began as
-	NewImage string
-	Mistakes []eventform.Mistake
-	Review   *review
+	Text          string
+	Version       uint32 // of the event that the text began as
+	NewImage      string
+	NewDateImages []string
+	Mistakes      []eventform.Mistake
+	Review        *review
 }
 
 func (p *filePage) fail(format string, args ...any) {
@@ -42,7 +45,7 @@ func (p *filePage) failWith(req *request, err error) {
 
 // read parses the submitted text, or the uploaded event file. That can refer only to the files uploaded with it.
 func (p *filePage) read(req *request) (file eventfile.File, ok bool) {
-	const filesMax = 4 // the event, its image, its description and its plan
+	const filesMax = 12 // the event, its description, its plan, and images
 	if req.PostForm.Has("text") {
 		p.Text = strings.ReplaceAll(req.PostFormValue("text"), "\r\n", "\n")
 	}
@@ -101,6 +104,17 @@ func (p *filePage) read(req *request) (file eventfile.File, ok bool) {
 		file.Image = kept
 	}
 	p.NewImage = req.keep(keptImage, file.Image)
+	kept := req.PostForm[keptDateImage]
+	for _, signed := range kept[:min(len(kept), filesMax)] {
+		data, _ := req.d.verify(hashdomain.KeptUpload, signed, []byte(keptDateImage))
+		hash := sha256.Sum256(data)
+		if len(uploads) == 0 && slices.ContainsFunc(file.Dates, func(d eventspec.Date) bool { return d.Image.Hash == hash }) {
+			file.DateImages = append(file.DateImages, data)
+		}
+	}
+	for _, data := range file.DateImages {
+		p.NewDateImages = append(p.NewDateImages, req.keep(keptDateImage, data))
+	}
 	return file, err == nil
 }
 

@@ -54,7 +54,8 @@ func (r changeReview) Amount() int64 {
 // DatesToCome returns those of req.Dates for which tickets can be exchanged, always with the request's own.
 func (req *request) DatesToCome() []*request {
 	return slices.DeleteFunc(slices.Clone(req.Dates), func(date *request) bool {
-		return date.Event.ID != req.Event.ID && (date.Event.IsPast() || date.IsDraft())
+		involvesSeason := date.Event.Spec.IsSeason() || req.Event.Spec.IsSeason()
+		return date.Event.ID != req.Event.ID && (date.Event.IsPast() || date.IsDraft() || involvesSeason)
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 )
@@ -157,19 +158,21 @@ func (req *request) Snippets() (snippets struct{ Script, Frame string }) {
 }
 
 func (d *Dashboard) preview(req *request) error {
-	return d.Preview(req.w, req.Request, *req.Event, string(req.ImageURL(nil)))
+	return d.Preview(req.w, req.Request, *req.Event, string(req.storedImageURL(req.Event.Spec.Details.Poster())))
 }
 
 // image serves the event's image, which the shop does not while the event is a draft.
 func (d *Dashboard) image(req *request) error {
-	file, err := organizer.GetImage.Call(req.Context(), req.caller(), req.eventRef())
+	isOfShow := req.FormValue("v") == eventinfo.ImageVersion(req.Event.Spec.Details.Image)
+	data, err := pagedata.Image.Call(req.Context(), req.caller(), pagedata.ImageRequest{EventRef: req.eventRef(), OfShow: isOfShow})
 	if err != nil {
 		return err
 	}
-	if !strings.HasPrefix(file.ContentType, "image/") {
+	contentType := http.DetectContentType(data)
+	if !strings.HasPrefix(contentType, "image/") {
 		return apierror.NotFound("image")
 	}
-	req.w.Header().Set("Content-Type", file.ContentType)
-	_ = file.Write(req.w) // fails only if the browser has disconnected
+	req.w.Header().Set("Content-Type", contentType)
+	_, _ = req.w.Write(data) // fails only if the browser has disconnected
 	return nil
 }

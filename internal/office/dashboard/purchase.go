@@ -64,12 +64,12 @@ func (v purchaseView) PurchaseTone() string { return orderTones[v.Purchase.Statu
 
 // WhenAndWhere returns the start of a date in words, with its city and venue.
 func (purchaseView) WhenAndWhere(date ordersummary.Date) string {
-	return eventinfo.WhenAndWhere(date.Spec, locale.English)
+	return eventinfo.DateLabel(date.Spec, locale.English)
 }
 
 // When returns the start of a date in words.
 func (purchaseView) When(date ordersummary.Date) string {
-	return eventinfo.When(date.Spec, locale.English)
+	return eventinfo.TitleAndWhen(date.Spec, locale.English)
 }
 
 // HasValidTickets reports whether any ticket or add-on can be used.
@@ -91,7 +91,9 @@ func (part purchasePart) OpenTickets() string {
 }
 
 // When returns the start of the order's date in words.
-func (part purchasePart) When() string { return eventinfo.When(part.Summary.Spec, locale.English) }
+func (part purchasePart) When() string {
+	return eventinfo.TitleAndWhen(part.Summary.Spec, locale.English)
+}
 
 // IsRefundable reports whether the refund form has anything to offer.
 func (v purchaseView) IsRefundable() bool {

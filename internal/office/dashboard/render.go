@@ -32,6 +32,7 @@ var functions = template.FuncMap{
 		return locale.English.Money(holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
 	},
 	"title":     func(e *view.Event) string { return eventinfo.Title(&e.Spec) },
+	"label":     func(e *view.Event) string { return eventinfo.TitleAndWhen(&e.Spec, locale.English) },
 	"entrances": entrancesOf,
 	"postponedFrom": func(e *view.Event) string {
 		return locale.English.Day(eventinfo.VenueTime(e.Spec.Postponed.From(), e.Spec.TimeZone.Name))

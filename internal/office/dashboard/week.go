@@ -205,7 +205,7 @@ func morningAfter(t time.Time) time.Time {
 
 // isTonight reports whether a date that has not ended takes place today at its venue.
 func (date *listedDate) isTonight(now time.Time) bool {
-	takesPlace := date.Published && !date.Finished && !date.Starts.IsZero()
+	takesPlace := date.Published && !date.Finished && !date.IsSeason && !date.Starts.IsZero()
 	return takesPlace && date.Starts.Before(morningAfter(now.In(date.Starts.Location())))
 }
 
@@ -285,14 +285,14 @@ func addUpWeek(kind view.DayTotal, totals []view.DayTotal, today time.Time) week
 func (req *request) titleOfShow(caller organizer.Caller, show string, listed []listedDate) string {
 	for _, date := range listed {
 		if strings.EqualFold(date.Show, show) {
-			return date.Title
+			return cmp.Or(date.ShowTitle, date.Title)
 		}
 	}
 	dates, err := organizer.ListEvents.Call(req.Context(), caller, organizer.EventsRequest{Show: show, Limit: 1})
 	if err != nil || len(dates.Items) == 0 {
 		return show
 	}
-	return cmp.Or(dates.Items[0].Title, show)
+	return cmp.Or(dates.Items[0].ShowTitle, dates.Items[0].Title, show)
 }
 
 // MaySell reports whether the signed-in user may sell tickets of the event.

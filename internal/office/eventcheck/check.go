@@ -86,7 +86,7 @@ func OtherDrafts(e *view.Event, dates []view.Event, now time.Time) (results []Re
 		for _, text := range found {
 			if !slices.Contains(said, text) {
 				said = append(said, text)
-				results = append(results, Result{Check: "other dates", Warning: eventinfo.WhenAndWhere(s, locale.English) + ": " + text})
+				results = append(results, Result{Check: "other dates", Warning: eventinfo.DateLabel(s, locale.English) + ": " + text})
 			}
 		}
 	}

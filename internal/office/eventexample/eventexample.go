@@ -25,7 +25,12 @@ var Festival = upcoming(festival, time.Now())
 // Tour has six dates at three venues, with one waiting room.
 var Tour = upcoming(tour, time.Now())
 
+// Club has five games, a price class and a season ticket.
+var Club = upcoming(club, time.Now())
+
 var (
+	//go:embed club.yaml
+	club []byte
 	//go:embed festival.yaml
 	festival []byte
 	//go:embed tour.yaml

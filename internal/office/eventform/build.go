@@ -112,14 +112,15 @@ func (f *Form) parse(written object) (eventfile.File, error) {
 	if f.isOfOnePlan() {
 		file = f.widen(&file)
 	}
-	var checked eventfile.File
+	checked := file
 	switch {
 	case f.changesPlans:
 		checked, err = withoutUnusedTiers(&file).Build()
 	case f.Step.finish != nil || f.isOfOnePlan():
 		checked, err = file.Describe().Build()
-	default:
-		return file, nil
+	}
+	if err == nil && len(f.seasons) > 0 {
+		checked, err = new(f.withSeasons(checked)).Describe().Build()
 	}
 	checked.Image = file.Image
 	checked.DateImages = file.DateImages

@@ -18,7 +18,7 @@ import (
 // Wording has the names that a plan's changes lack. Its zero value works.
 type Wording struct {
 	TimeZone string              // of the venue
-	Dates    map[string]string   // what to call each date of a show, by its name
+	Dates    map[string]string   // what to call each date and season of a show, by its name
 	Zones    map[string]string   // the time zone of each date that has its own, by the date's name
 	Account  func(string) string // what to call a payment account, by its id; may be nil
 }
@@ -100,13 +100,15 @@ func cutDate(path string) (name, rest string, isDate bool) {
 	return strings.Cut(inside, "]")
 }
 
-// nameDate replaces the name of the date with which a path begins, if it does.
+// nameDate replaces the name of the date or season with which a path begins, if it does.
 func (w Wording) nameDate(path string) string {
-	name, rest, isDate := cutDate(path)
-	if !isDate {
-		return path
+	for _, list := range []string{"dates", seasonsKey} {
+		if inside, found := strings.CutPrefix(path, list+"["); found {
+			name, rest, _ := strings.Cut(inside, "]")
+			return rowName(list, cmp.Or(w.Dates[name], name)) + rest
+		}
 	}
-	return rowName("dates", cmp.Or(w.Dates[name], name)) + rest
+	return path
 }
 
 // value returns the words for a field's value in the event file. It keeps a value that it does not know.

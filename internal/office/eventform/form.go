@@ -46,9 +46,10 @@ type Form struct {
 	openedAllocations []holdfast.AllocationIndex
 	team              []string // the addresses of the users with the role check-in
 
-	spec         *eventspec.Spec // the event as written; nil for a new one
-	stored       object          // its file
-	show         *eventspec.Show // nil for a single event
+	spec         *eventspec.Spec  // the event as written; nil for a new one
+	stored       object           // its file
+	show         *eventspec.Show  // nil for a single event
+	seasons      []eventspec.Date // of the show, if the step's file lacks them
 	venues       []organizer.Venue
 	readPlan     func(slug, name string) (*eventfile.Plan, error)
 	changesPlans bool                         // the last file that was written has a new seating plan
@@ -88,12 +89,17 @@ func idKey(list, name string) string { return "id:" + rowName(list, name) }
 func New(step *Step, stored eventfile.File, date string) (*Form, error) {
 	stored.Spec = stored.Spec.WithoutRemoved()
 	f := &Form{Step: step}
+	if !step.hasSeasons {
+		stored = f.setSeasonsAside(stored)
+	}
 	if len(stored.Dates) > 0 {
 		f.show = new(stored.Show())
 		f.opened = &f.show.Dates[max(0, slices.IndexFunc(stored.Dates, func(d eventspec.Date) bool { return d.Name == date }))]
 	}
 	if f.isOfOnePlan() {
 		stored = f.fileOfPlan()
+	} else if step == DateTexts {
+		stored = f.withTextsOfOpened(stored)
 	}
 	stored.Spec = stored.Spec.WithKeptIDs(nil) // a date's own plan is stored as it was written
 	file, err := objectOf(stored.Describe())

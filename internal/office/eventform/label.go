@@ -44,7 +44,13 @@ func settingIn(parent, path string) field {
 	if inside == "dates." || inside == "plans." { // they have the settings of an event
 		inside = ""
 	}
+	if inside == "seasons." && strings.HasPrefix(rest, "phases[") { // they have the settings of the show's
+		inside = ""
+	}
 	inner := settingIn(inside, rest)
+	if key == seasonsKey && strings.HasPrefix(rest, typePrices) {
+		inner.label = "Price: " + inner.label
+	}
 	if key == "dates" && strings.HasPrefix(rest, typePrices) {
 		inner.label = "Own price: " + inner.label
 	}
@@ -58,7 +64,7 @@ func inFile(path string) string { return strings.Replace(path, priceSteps, "tier
 // settings has the fields and lists of the event file by their paths without entries, such as phases.ballot.closes.
 var settings = sync.OnceValue(func() map[string]field {
 	all := map[string]field{}
-	for _, step := range append(slices.Clip(Steps), Website) {
+	for _, step := range append(slices.Clip(Steps), Website, Seasons) {
 		for _, g := range step.groups {
 			prefix := ""
 			if list := inFile(g.list); list != "" {
@@ -93,11 +99,16 @@ var otherSettings = map[string]field{
 	"skip_defaults":         {label: "Defaults that do not apply"},
 	"notify":                {label: "Notifications", kind: tick},
 
+	"seasons.prices":        {label: "Prices"},
+	"seasons.type_prices":   {label: "Prices of price types"},
+	"seasons.add_on_prices": {label: "Prices of add-ons"},
+
 	"venue.plan":           {label: "Seating plan"},
 	"venue.saved":          {label: "Saved venue"},
 	"plans":                {label: "Seating plans"},
 	"tiers.quantity":       {label: "Quantity", kind: number, options: options("", "As many as its days allow")},
 	"shapes":               {label: "Seating plan layout", summarized: true},
+	"sections.whole":       {label: "Sold only whole", kind: tick},
 	"sections.names":       {label: "Names"},
 	"sections.rows":        {label: "Rows", summarized: true},
 	"sections.at":          {label: "Position in the drawing", summarized: true},

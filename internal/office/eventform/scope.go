@@ -55,7 +55,7 @@ func (f *Form) venueOf(d *eventspec.Date) eventspec.Venue {
 func (f *Form) labelOf(d *eventspec.Date) string {
 	spec := eventspec.Spec{TimeZone: eventspec.TimeZone{Name: cmp.Or(d.TimeZone, f.show.Spec.TimeZone.Name)},
 		Details: eventspec.Details{Starts: d.Starts, Venue: f.venueOf(d)}}
-	return eventinfo.WhenAndWhere(&spec, locale.English)
+	return strings.TrimPrefix(d.Title+" · "+eventinfo.WhenAndWhere(&spec, locale.English), " · ")
 }
 
 func (f *Form) datesWithPlan() []eventspec.Date {

@@ -30,6 +30,8 @@ type Step struct {
 	redraw func(*Form, *eventspec.Spec) *eventspec.Spec
 	// ofPlan is true if the step is about one seating plan of a show: see scope.go.
 	ofPlan bool
+	// hasSeasons is true if the step's file has the show's seasons: see seasons.go.
+	hasSeasons bool
 }
 
 // A group is a card with fields. If it has a list, the fields repeat for each entry of that list in the event file.

@@ -123,9 +123,7 @@ func planEvent(ctx context.Context, c *client.Client, f eventfile.File) (FilePla
 func ShowOfOne(s *eventspec.Spec) eventspec.Show {
 	d := &s.Details
 	date := eventspec.Date{Name: s.Name, Doors: d.Doors, Starts: d.Starts, Ends: d.Ends, Description: d.DateText, Image: d.DateImage}
-	if d.ShowTitle != "" {
-		date.Title = s.Title
-	}
+	date.Title = s.OwnTitle()
 	return eventspec.Show{Spec: s.AsDraft().WithShowTexts(), Dates: []eventspec.Date{date}}
 }
 

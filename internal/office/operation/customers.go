@@ -119,7 +119,7 @@ func (e *customerEvent) read(c *Call, ref holdfast.EventRef, address email.Addre
 
 // customerLine returns an order without its tickets and its amount.
 func customerLine(e *view.Event, o *holdfast.Order) organizer.CustomerOrder {
-	return organizer.CustomerOrder{Event: e.Name, Title: eventinfo.Title(&e.Spec), Date: eventinfo.WhenAndWhere(&e.Spec, locale.English),
+	return organizer.CustomerOrder{Event: e.Name, Title: e.Spec.FullTitle(), Date: eventinfo.WhenAndWhere(&e.Spec, locale.English),
 		Order: o.ID.String(), Code: o.Code.String(), SoldAt: timezone.In(o.SoldAt.UnixMilli(), e.Spec.TimeZone.Name), Status: o.Status.String(),
 		Amount: holdfast.Money{Currency: e.Spec.Currency}, Imported: o.SaleKind == holdfast.SoldElsewhere, Purchase: o.PurchaseID().String()}
 }

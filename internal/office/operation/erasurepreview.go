@@ -36,7 +36,7 @@ func previewErasure(c *Call, in *organizer.OrderRef) (out organizer.ErasurePrevi
 }
 
 func (c *Call) previewRecord(r *openedRecord) (item organizer.AffectedRecord, err error) {
-	item = organizer.AffectedRecord{Kind: r.kind, Event: r.event.Name, Title: eventinfo.Title(&r.event.Spec),
+	item = organizer.AffectedRecord{Kind: r.kind, Event: r.event.Name, Title: r.event.Spec.FullTitle(),
 		Date: eventinfo.WhenAndWhere(&r.event.Spec, locale.English), Name: cmp.Or(r.person.Name, r.person.Billing.Name)}
 	switch r.kind {
 	case kindPurchase:

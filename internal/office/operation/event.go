@@ -42,6 +42,8 @@ func NewEvent(e view.Event) organizer.Event {
 		Organization: e.Spec.Organization,
 		Name:         e.Name,
 		Title:        e.Spec.Title,
+		ShowTitle:    d.ShowTitle,
+		IsSeason:     e.Spec.IsSeason(),
 		Show:         e.Spec.ShowName(),
 		Shard:        e.Shard,
 		Sale:         e.Sale.String(),
@@ -220,9 +222,12 @@ func newShowPlan(file *eventplan.FilePlan) (organizer.Plan, error) {
 		if step.Deletes() {
 			shown = &step.Current.Spec
 		}
-		label := eventinfo.WhenAndWhere(shown, locale.English)
-		out.Dates = append(out.Dates, organizer.DatePlan{Name: p.Name, Action: p.Action, Label: label})
+		label := eventinfo.DateLabel(shown, locale.English)
+		out.Dates = append(out.Dates, organizer.DatePlan{Name: p.Name, Action: p.Action, Label: label, IsSeason: shown.IsSeason()})
 		date := "dates[" + p.Name + "]"
+		if shown.IsSeason() {
+			date = "seasons[" + p.Name + "]"
+		}
 		if step.Untouched && step.Next.Status == eventspec.StatusCancelled {
 			out.Warnings = append(out.Warnings,
 				"the date "+p.Name+" stays cancelled: if it takes place after all, list it under a new name")

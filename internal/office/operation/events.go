@@ -223,6 +223,8 @@ func listEvents(c *Call, in *organizer.EventsRequest) (organizer.EventList, erro
 			Event:        e.ID.String(),
 			Name:         e.Name,
 			Title:        e.Title,
+			ShowTitle:    e.ShowTitle,
+			IsSeason:     e.IsSeason,
 			Organization: e.Organization,
 			Show:         e.Show,
 			Published:    e.Published,

@@ -79,7 +79,7 @@ func (c *Call) datesOfShow() ([]view.Event, error) {
 }
 
 func newImportedDate(e *view.Event) organizer.ImportedDate {
-	return organizer.ImportedDate{Event: e.Name, Label: eventinfo.WhenAndWhere(&e.Spec, locale.English)}
+	return organizer.ImportedDate{Event: e.Name, Label: eventinfo.DateLabel(&e.Spec, locale.English)}
 }
 
 // dateWithID returns nil if the show no longer has the date.
@@ -216,11 +216,12 @@ func (c *Call) problemsOfJob(host holdfast.EventRef, request query.ImportRequest
 		return nil, result, err
 	}
 	names, err := c.namesInConflicts(conflicts, dates)
+	writer := c.newConflictWriter(dates)
 	for _, conflict := range conflicts {
 		_, id, _ := strings.Cut(conflict.ID, ":")
 		problems = append(problems, organizer.ImportProblem{Line: int(conflict.Line), ID: soldtickets.IDInFile(id), Conflict: true,
 			Name:    names[ticketOfDate{conflict.Date, conflict.ID}],
-			Message: conflictText(conflict.Reason, dateWithID(dates, conflict.Date), conflict.Seat)})
+			Message: writer.text(conflict.Reason, dateWithID(dates, conflict.Date), conflict.Seat)})
 	}
 	sortByLine(problems)
 	return problems, result, err

@@ -44,6 +44,7 @@ type importPlan struct {
 	dates      []*importDate
 	lines      []*importLine // by their Number
 	result     organizer.ImportResult
+	conflicts  *conflictWriter
 
 	outOfTime, limitedInTime int // see applyValidity
 }
@@ -115,8 +116,11 @@ func (c *Call) planImport(in *organizer.ImportRequest) (*importPlan, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.conflicts = c.newConflictWriter(dates)
 	for _, e := range dates {
-		p.dates = append(p.dates, &importDate{Event: e, known: map[string]*knownTicket{}, undoneErased: map[string]*knownTicket{}})
+		if isImportedWith(c.Event, &e) {
+			p.dates = append(p.dates, &importDate{Event: e, known: map[string]*knownTicket{}, undoneErased: map[string]*knownTicket{}})
+		}
 	}
 	if err := p.readFile(); err != nil {
 		return nil, err

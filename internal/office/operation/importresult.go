@@ -55,7 +55,7 @@ func (p *importPlan) refuse(t *importLine, reason query.ImportRefusal) {
 	t.isConflict = true
 	p.result.ConflictCount++
 	p.result.Problems = append(p.result.Problems, organizer.ImportProblem{Line: t.row.Line, ID: p.idInFile(t), Conflict: true,
-		Name: cmp.Or(t.shownHolder()), Message: conflictText(reason, &t.date.Event, t.Seat)})
+		Name: cmp.Or(t.shownHolder()), Message: p.conflicts.text(reason, &t.date.Event, t.Seat)})
 }
 
 // shownHolder returns the name and the address in the file, unless their owner was erased.

@@ -39,6 +39,9 @@ func (d *importDate) localStart() time.Time {
 }
 
 func (p *importPlan) dateOf(row *soldtickets.Ticket) (*importDate, error) {
+	if p.Event.Spec.IsSeason() { // a date in the file can only be that of the sale, or of one of the games
+		return p.dates[0], nil
+	}
 	namesShow, _ := p.asksForShow("")
 	var found []*importDate
 	for _, date := range p.dates {

@@ -26,6 +26,9 @@ func init() {
 	handle(pagedata.Dates, func(c *Call, _ *organizer.EventRef) ([]view.Event, error) {
 		return c.visibleDates()
 	})
+	handle(pagedata.Image, func(c *Call, in *pagedata.ImageRequest) ([]byte, error) {
+		return conn.Ask(c, c.Client, c.Event.EventRef, query.Image, query.ImageRequest{OfShow: in.OfShow})
+	})
 	handleOrganization(pagedata.SavedPlan, func(c *Call, in *organizer.SeatingPlanRef) (*eventfile.Plan, error) {
 		return c.savedPlan(in.Venue, in.Plan)
 	})

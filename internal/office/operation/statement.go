@@ -67,13 +67,23 @@ func getStatement(c *Call, in *organizer.StatementRequest) (out organizer.Statem
 		return out, err
 	}
 	spec := &c.Event.Spec
-	out = organizer.Statement{Title: eventinfo.Title(spec), Currency: spec.Currency, Seller: spec.Seller.Name,
+	out = organizer.Statement{Title: spec.FullTitle(), Currency: spec.Currency, Seller: spec.Seller.Name,
 		At: timezone.In(c.now().UnixMilli(), dates[0].Spec.TimeZone.Name), Test: spec.PaymentRules.Mode == holdfast.ModeTest}
+	if len(dates) > 1 {
+		out.Title = cmp.Or(spec.ShowTitle(), spec.Name)
+	}
 	for i := range dates {
-		out.Add(&parts[i])
 		s := &dates[i].Spec
+		if s.IsSeason() && len(dates) > 1 { // its seats are those of its games
+			parts[i].Capacity = 0
+			parts[i].Blocked = 0
+			parts[i].Holds = nil
+		}
+		out.Add(&parts[i])
 		share := organizer.StatementDate{Event: s.Name, TimeZone: s.TimeZone.Name, City: s.Details.Venue.City,
 			Venue: s.Details.Venue.Name, Cancelled: s.Status == eventspec.StatusCancelled, Statement: withLists(parts[i])}
+		share.Title = s.OwnTitle()
+		share.IsSeason = s.IsSeason()
 		if s.Details.Starts.IsSet() {
 			share.Starts = timezone.In(s.Details.Starts.UnixMs, s.TimeZone.Name)
 			share.DayOnly = s.Details.Starts.DayOnly
@@ -163,7 +173,7 @@ func listAllocations(c *Call, _ *organizer.EventRef) (list organizer.AllocationL
 	}
 	var dates []view.Event
 	for _, date := range all {
-		if len(date.Spec.Allocations) > min(1, int(date.Spec.Accessible.Allocation)) {
+		if !date.Spec.IsSeason() && len(date.Spec.Allocations) > min(1, int(date.Spec.Accessible.Allocation)) {
 			dates = append(dates, date)
 		}
 	}
@@ -176,7 +186,7 @@ func listAllocations(c *Call, _ *organizer.EventRef) (list organizer.AllocationL
 			if missing != nil { // it was renamed between the two reads
 				continue
 			}
-			item := organizer.DateAllocation{Event: s.Name, Label: eventinfo.WhenAndWhere(s, locale.English), HoldLine: line,
+			item := organizer.DateAllocation{Event: s.Name, Label: eventinfo.DateLabel(s, locale.English), HoldLine: line,
 				CanChange: !dates[i].IsPast() && s.IsOnHold(a, c.now().UnixMilli())}
 			if release := s.Allocations[a-1].Release; release.IsSet() {
 				item.ReleaseAt = new(timezone.In(release.UnixMs, s.TimeZone.Name))

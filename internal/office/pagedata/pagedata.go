@@ -21,6 +21,8 @@ var (
 	Event = unlimited(define[organizer.EventRef, OwnEvent]("event", organizer.AllStaff))
 	// Dates reads all dates of an event's show, ordered by their start.
 	Dates = define[organizer.EventRef, []view.Event]("dates", organizer.AllStaff)
+	// Image reads the image of an event, or of its show.
+	Image = define[ImageRequest, []byte]("image", organizer.AllStaff)
 	// DateSummaries lists the dates of a show by their start, without reading them. Every page of a date needs it, so it does not
 	// count against the rate limit.
 	DateSummaries = unlimited(define[holdfast.EventFilter, []holdfast.EventSummary]("dateSummaries", organizer.AllStaff))
@@ -137,4 +139,10 @@ func All() []*organizer.Row { return table }
 type BasketRequest struct {
 	organizer.HoldRef
 	organizer.Discount
+}
+
+// ImageRequest asks for an event's image.
+type ImageRequest struct {
+	organizer.EventRef
+	OfShow bool // the show's, even if the date has its own
 }

@@ -37,6 +37,10 @@ func OpenShow(
 			}
 		}
 	}
+	hasTitles := slices.ContainsFunc(dates, func(date view.Event) bool { return date.Spec.OwnTitle() != "" })
+	if hasTitles { // last, so that the other columns are where they are without it
+		all.Columns = append(all.Columns, "date_title")
+	}
 	all.Rows = func(yield func([]any, error) bool) {
 		var sums [][]any
 		for i, date := range dates {
@@ -55,6 +59,9 @@ func OpenShow(
 				}
 				if kind == "sales" && err == nil {
 					sums = addSales(sums, row)
+				}
+				if hasTitles {
+					row[len(row)-1] = date.Spec.Title
 				}
 				if !yield(row, err) || err != nil {
 					return

@@ -47,12 +47,16 @@ func (line StatementLine) Texts(columns int) []string {
 	return texts
 }
 
-// DateLabel returns the start, the city and the venue of a date, and whether it is cancelled.
+// DateLabel returns the own title, the start, the city and the venue of a date, and whether it is cancelled.
 func DateLabel(d *organizer.StatementDate) string {
 	label := d.Event
 	if !d.Starts.IsZero() {
 		label = eventinfo.ShortStart(d.Starts, d.DayOnly, "Mon 2 Jan 2006")
 	}
+	if d.IsSeason {
+		label = "Season"
+	}
+	label = strings.TrimPrefix(d.Title+" · "+label, " · ")
 	if place := (eventspec.Venue{Name: d.Venue, City: d.City}).ShortName(); place != "" {
 		label += " · " + place
 	}

@@ -76,7 +76,7 @@ func (s *Service) datesToExchangeFor(r *server.Request) (options []page.Option, 
 		if date.ID == r.Event.Ref.ID || date.Sale == holdfast.SaleOpen && date.Spec.Exchanges.Enabled {
 			l := r.Language()
 			from, _ := present.PriceRange(date.WithoutOrderFee(), eventcache.TiersOnSale(&date.Spec))
-			text := eventinfo.WhenAndWhere(&date.Spec, l) + " · " + l.Text("from {price}", "price", l.Money(from))
+			text := eventinfo.DateLabel(r.LookUpBrand().Spec(l, &date.Spec), l) + " · " + l.Text("from {price}", "price", l.Money(from))
 			options = append(options, page.Option{Value: date.Name, Text: strings.Trim(text, " ·")})
 		}
 	}
@@ -182,7 +182,7 @@ func (s *Service) changeReviewPage(r *server.Request, c change) error {
 	p := r.NewPage()
 	quote := c.Change
 	v := page.ChangeReviewView{Frame: p.Frame, Event: present.EventHead(p), Action: c.path(), Problem: status.Message,
-		Seats: present.Hold(p, c.Hold).Seats, OldWhen: eventinfo.When(from.Spec(), p.Locale),
+		Seats: present.Hold(p, c.Hold).Seats, OldWhen: present.EventHeadOf(p, from.Spec()).Label(),
 		New: money(c.order, quote.NewMinor), Old: money(c.order, -quote.OldMinor), DifferenceMinor: quote.DifferenceMinor,
 		Amount: money(c.order, max(quote.DifferenceMinor, -quote.DifferenceMinor))}
 	v.IsRefused = quote.Refused != 0

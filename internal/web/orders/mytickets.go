@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
@@ -51,7 +52,7 @@ func (s *Service) eventsOf(r *server.Request, address email.Address, scope signi
 	}), err
 }
 
-// datesOf returns the dates of an address, without reading any of them: the coming ones with the next first, then those without
+// datesOf returns the dates of an address, without reading any order: the coming ones with the next first, then those without
 // a time, and then the past ones with the latest first.
 func (s *Service) datesOf(r *server.Request, address email.Address, scope signin.Scope) (dates []myDate, _ error) {
 	events, err := s.eventsOf(r, address, scope)
@@ -70,7 +71,13 @@ func (s *Service) datesOf(r *server.Request, address email.Address, scope signin
 		}
 		for _, e := range summaries {
 			isOver := e.EndsMs != 0 && e.EndsMs <= nowMs
-			dates = append(dates, myDate{EventSummary: e, isPast: isOver || !e.OffloadedAt.IsZero()})
+			date := myDate{EventSummary: e, isPast: isOver || !e.OffloadedAt.IsZero()}
+			if e.IsSeason && !date.isPast {
+				if err := s.startAtNextGame(r, &date); err != nil {
+					return nil, err
+				}
+			}
+			dates = append(dates, date)
 		}
 	}
 	slices.SortFunc(dates, func(a, b myDate) int {
@@ -85,6 +92,19 @@ func (s *Service) datesOf(r *server.Request, address email.Address, scope signin
 		return cmp.Or(cmp.Compare(cmp.Or(a.StartsMs, math.MaxInt64), cmp.Or(b.StartsMs, math.MaxInt64)), cmp.Compare(a.ID, b.ID))
 	})
 	return dates, nil
+}
+
+// startAtNextGame gives a season the start of its next game, by which it is listed.
+func (s *Service) startAtNextGame(r *server.Request, season *myDate) error {
+	event, err := s.cfg.Events.DateOfOrder(r.Context(), season.ID)
+	if err != nil {
+		return err
+	}
+	if games := eventinfo.GamesToCome(event.Settings().Games, s.cfg.Now()); len(games) > 0 {
+		season.StartsMs = games[0].Starts.UnixMs
+		season.DayOnly = games[0].Starts.DayOnly
+	}
+	return nil
 }
 
 // A dateChoice selects one date of My tickets, which may be past. The zero value selects the coming ones.

@@ -35,10 +35,14 @@ type MyTicketsResponse struct {
 
 // MyDateResponse is an event for which a customer has bought, or was sent a ticket.
 type MyDateResponse struct {
-	Event    string `json:"event"` // its id
-	Name     string `json:"name"`
-	Title    string `json:"title"`
-	StartsMs int64  `json:"starts_ms,omitempty"`
+	Event string `json:"event"` // its id
+	Name  string `json:"name"`
+	Title string `json:"title"`
+	// The title of its show, if the date has its own.
+	ShowTitle string `json:"show_title,omitempty"`
+	// It is a season. Its start is that of the next game, while one is to come.
+	Season   bool  `json:"season,omitempty"`
+	StartsMs int64 `json:"starts_ms,omitempty"`
 	// The time of day is still to be announced, and the start is the beginning of the day.
 	DayOnly bool `json:"day_only,omitempty"`
 	Past    bool `json:"past"`
@@ -143,6 +147,7 @@ func (s *Service) getMyTickets(r *server.Request, c signin.Customer, organizatio
 	}
 	for _, date := range dates {
 		shown := MyDateResponse{Event: date.ID.String(), Name: date.Name, Title: cmp.Or(date.Title, date.Name),
+			ShowTitle: date.ShowTitle, Season: date.IsSeason,
 			StartsMs: date.StartsMs, DayOnly: date.DayOnly, Past: date.isPast, Skip: date.next}
 		for _, link := range date.links {
 			order, err := s.myOrderResponse(date.request, link)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
@@ -14,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/page"
-	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
@@ -116,7 +116,8 @@ func (s *Service) addMyDates(p *server.PageRequest, v *page.MyTicketsView, dates
 
 // label names a date that is not opened.
 func (d *myDate) label(p *server.PageRequest) string {
-	title := p.BrandOf(d.Organization).Text(p.Locale, cmp.Or(d.Title, d.Name))
+	b := p.BrandOf(d.Organization)
+	title := eventspec.JoinTitles(b.Text(p.Locale, cmp.Or(d.Title, d.Name)), b.Text(p.Locale, d.ShowTitle))
 	if d.StartsMs == 0 {
 		return title
 	}
@@ -132,7 +133,7 @@ func (d *myDate) path(skip int) string {
 }
 
 func (s *Service) myDateView(p *server.PageRequest, date myDate) (page.MyDate, error) {
-	shown := page.MyDate{TicketList: page.TicketList{Event: present.EventHead(p)}}
+	shown := page.MyDate{TicketList: page.TicketList{Event: headOfTickets(p)}}
 	for _, link := range date.links {
 		holder := s.holderOf(p.Request, link)
 		var own page.TicketList
@@ -145,6 +146,9 @@ func (s *Service) myDateView(p *server.PageRequest, date myDate) (page.MyDate, e
 		shown.Orders = append(shown.Orders, myOrderView(p, link, own.Tickets, holder))
 	}
 	sortTickets(shown.Tickets)
+	if date.IsSeason && len(shown.Tickets) > 0 {
+		shown.Event.When = cmp.Or(shown.Tickets[0].When, shown.Event.When)
+	}
 	if date.next != 0 {
 		shown.More = date.path(date.next)
 	}

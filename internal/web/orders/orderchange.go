@@ -50,7 +50,7 @@ func (s *Service) WithOtherExchanges(next func(*server.Request, holdfast.Order, 
 		for _, part := range parts {
 			if text := s.exchangeText(&part); text != "" && part.order.ID != link.order.ID {
 				others = append(others, page.Option{Value: ChangePath(part.order.ID, "", part.token), Text: text,
-					Note: eventinfo.When(part.request.Event.Spec(), r.Language())})
+					Note: eventinfo.TitleAndWhen(part.request.Event.Spec(), r.Language())})
 			}
 		}
 		return next(r, link.order, others)

@@ -38,7 +38,7 @@ const (
 func (s *Service) ticketList(
 	p *server.PageRequest, link ticketLink, parts []purchasePart, holder person.Person,
 ) (page.TicketList, error) {
-	list := page.TicketList{Event: present.EventHead(p)}
+	list := page.TicketList{Event: headOfTickets(p)}
 	for _, part := range parts {
 		if err := s.addToList(p, &list, part, holder); err != nil {
 			return list, err
@@ -57,6 +57,11 @@ func (s *Service) ticketList(
 		}
 	}
 	return list, nil
+}
+
+// headOfTickets is the head of a page about sold tickets, which does not say how many games a season still sells.
+func headOfTickets(p *server.PageRequest) page.EventHead {
+	return present.EventHeadOf(p, p.Event.Spec())
 }
 
 // sortTickets puts the usable tickets first, and add-ons after tickets.
@@ -134,6 +139,11 @@ func describeTicket(p *server.PageRequest, t ticket.Printable) page.Ticket {
 		own := eventinfo.OnDays(&p.View.Event.Spec, t.Days)
 		shown.When = eventinfo.When(own, p.Locale)
 		shown.Doors = eventinfo.TimeOfDay(own.Details.Doors, own, p.Locale)
+		shown.ValidOn = t.ValidOn(p.Locale)
+	}
+	if e := p.View.Event; t.Season != nil {
+		next := eventinfo.NextGame(&e.Spec, eventinfo.GamesOf(e.Games, t.Ticket.Ticket), p.Now(), p.Locale)
+		shown.When = cmp.Or(next, eventinfo.When(&e.Spec, p.Locale))
 		shown.ValidOn = t.ValidOn(p.Locale)
 	}
 	for _, a := range t.Answers {

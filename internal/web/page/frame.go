@@ -106,6 +106,8 @@ type EventHead struct {
 	// Name is the event's name in URLs: /e/NAME.
 	Name  string
 	Title string
+	// ShowTitle is the second line, if Title is the date's own.
+	ShowTitle string
 	// When is the formatted start time at the venue, such as "Friday, 12 March 2027, 19:30", with the end of an event of
 	// several days. Doors is the time at which the doors open.
 	// Where is the venue's name and address. Each may be empty.

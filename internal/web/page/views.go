@@ -72,7 +72,8 @@ type MonthLink struct {
 type ListedShow struct {
 	EventHead
 	Dates     []ListedEvent
-	MoreDates int // number of later dates that Dates leaves out
+	Seasons   []ListedEvent // those on offer
+	MoreDates int           // number of later dates that Dates leaves out
 }
 
 // ListedEvent is one event in the list on the home page.
@@ -104,6 +105,8 @@ type EventView struct {
 	ContactEmail string
 	Calendar     string         // URL of the iCalendar file
 	OtherDates   []ListedEvent  // other dates of the same show
+	Seasons      []ListedEvent  // those on offer that include this date
+	Games        *SeasonGames   // nil unless the event is a season
 	Structured   map[string]any // schema.org data for search engines
 	Sale         Sale
 	Tiers        []Tier
@@ -693,8 +696,9 @@ type ShowView struct {
 	Frame
 	Event     EventHead
 	Dates     []ListedEvent
-	PerBuyer  int  // tickets per person; 0 means no limit
-	WishUnmet bool // none of the wished dates had the tickets
+	Seasons   []ListedEvent // those on offer
+	PerBuyer  int           // tickets per person; 0 means no limit
+	WishUnmet bool          // none of the wished dates had the tickets
 
 	// The rest is set only if dates share a waiting room.
 	RoomDates         []string // their names

@@ -23,11 +23,26 @@ import (
 )
 
 // EventHead returns the title, date and venue of the page's event.
-func EventHead(p *server.PageRequest) page.EventHead { return headOfTranslated(p, &p.View.Event.Spec) }
+func EventHead(p *server.PageRequest) page.EventHead {
+	return withGames(p, headOfTranslated(p, &p.View.Event.Spec), p.View.Event)
+}
+
+// ListedHead is EventHead for any event.
+func ListedHead(p *server.PageRequest, e *view.Event) page.EventHead {
+	return withGames(p, EventHeadOf(p, &e.Spec), e)
+}
+
+// withGames lets the head of a season say what a ticket covers if it is bought now.
+func withGames(p *server.PageRequest, head page.EventHead, e *view.Event) page.EventHead {
+	if e.Spec.IsSeason() {
+		head.When = cmp.Or(eventinfo.GamesOnSale(&e.Spec, e.Games, p.Locale), head.When)
+	}
+	return head
+}
 
 // EventHeadOn is EventHead for a page about a ticket that is for some days of a festival.
 func EventHeadOn(p *server.PageRequest, days holdfast.DaySet) page.EventHead {
-	return headOfTranslated(p, eventinfo.OnDays(&p.View.Event.Spec, days))
+	return withGames(p, headOfTranslated(p, eventinfo.OnDays(&p.View.Event.Spec, days)), p.View.Event)
 }
 
 // EventHeadOfHold is EventHeadOn for the days of a hold's tickets.
@@ -42,7 +57,7 @@ func EventHeadOfHold(p *server.PageRequest, h holdfast.Hold) page.EventHead {
 	return EventHeadOn(p, days)
 }
 
-// EventHeadOf is EventHead for any event, which may be of another organization.
+// EventHeadOf is EventHead for any description, which may be of another organization.
 func EventHeadOf(p *server.PageRequest, spec *eventspec.Spec) page.EventHead {
 	return headOfTranslated(p, p.BrandOf(spec.Organization).Spec(p.Locale, spec))
 }
@@ -60,6 +75,7 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 	if text := spec.Details.About(); text != "" {
 		head.About = func() template.HTML { return eventinfo.HTML(text) }
 	}
+	head.ShowTitle = spec.Details.ShowTitle
 	head.Performers = spec.Details.Performers
 	head.ContactName = spec.Details.Contact.Name
 	head.ContactEmail = spec.Details.Contact.Email

@@ -75,7 +75,7 @@ func addWishDates(p *server.PageRequest, f *page.WishForm, dates []eventcache.Vi
 		event := dates[i].Event
 		first := dates[0].Event
 		head := EventHeadOf(p, &event.Spec)
-		date := page.WishDate{Name: event.Name, When: head.When, Venue: head.Venue}
+		date := page.WishDate{Name: event.Name, When: head.Label(), Venue: head.Venue}
 		date.From, date.To = PriceRange(event, dates[i].Geometry.OnSale)
 		f.Dates = append(f.Dates, date)
 		venuesDiffer = venuesDiffer || event.Spec.Details.Venue != first.Spec.Details.Venue

@@ -118,7 +118,7 @@ func describeDates(r *server.Request, w *holdfast.BallotWish, dates ballotDates)
 	l := r.Language()
 	for _, id := range w.Dates {
 		for _, date := range dates {
-			if when := eventinfo.WhenAndWhere(r.LookUpBrand().Spec(l, date.Spec()), l); date.Ref.ID == id && when != "" {
+			if when := eventinfo.DateLabel(r.LookUpBrand().Spec(l, date.Spec()), l); date.Ref.ID == id && when != "" {
 				parts = append(parts, when)
 			}
 		}

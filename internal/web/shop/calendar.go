@@ -16,13 +16,15 @@ func calendarPath(spec *eventspec.Spec) string {
 	return "/e/" + url.PathEscape(spec.Name) + "/calendar.ics"
 }
 
-// calendarFile serves the event as an iCalendar file.
+// calendarFile serves the event as an iCalendar file. A season has an entry for each game to come.
 func (s *Service) calendarFile(r *server.Request) error {
 	view := r.Event.Summary(s.cfg.Now())
 	l := r.Language()
 	days, _ := strconv.ParseUint(r.FormValue("days"), 10, holdfast.DaysMax) // a holdfast.DaySet; anything else means all
 	spec := eventinfo.OnDays(r.LookUpBrand().Spec(l, &view.Event.Spec), holdfast.DaySet(days))
-	file := eventinfo.Calendar(eventinfo.CalendarEntries(spec), s.cfg.PublicURL, s.cfg.Now(), l)
+	games := eventinfo.GamesToCome(r.LookUpBrand().Games(l, view.Event.Games), s.cfg.Now())
+	entries := append(eventinfo.CalendarEntries(spec), eventinfo.GameEntries(spec, games)...)
+	file := eventinfo.Calendar(entries, s.cfg.PublicURL, s.cfg.Now(), l)
 	if file == nil {
 		return apierror.NotFound("calendar entry")
 	}

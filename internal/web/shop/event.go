@@ -19,9 +19,15 @@ import (
 
 // EventResponse is the public information about an event: its prices, its sale and its queue.
 type EventResponse struct {
-	ID       string           `json:"id"`
-	Name     string           `json:"name"`
-	Title    string           `json:"title"`
+	ID    string `json:"id"`
+	Name  string `json:"name"`
+	Title string `json:"title"`
+	// The title of its show, if the date has its own.
+	ShowTitle string `json:"show_title,omitempty"`
+	// Present if the event is a season: one ticket for several dates. Its prices are for the included games.
+	Games []GameResponse `json:"games,omitempty"`
+	// Names of the published seasons that include this date.
+	Seasons  []string         `json:"seasons,omitempty"`
 	Details  *DetailsResponse `json:"details,omitempty"`
 	Currency string           `json:"currency"`
 	Sale     string           `json:"sale" jsonschema_extras:"enumOf=SaleState"`
@@ -119,6 +125,9 @@ func (s *Service) getEvent(r *server.Request) error {
 	v := r.Event.View(s.cfg.Now())
 	response := newEventResponse(&v, s.cfg.Now())
 	response.Revision = r.Event.Revisions.Public(v.Revision)
+	for _, season := range s.publishedSeasonsOf(r.Context(), v.Event) {
+		response.Seasons = append(response.Seasons, season.Name)
+	}
 	return r.JSON(http.StatusOK, response)
 }
 
@@ -133,6 +142,8 @@ func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
 		ID:               v.Event.ID.String(),
 		Name:             spec.Name,
 		Title:            spec.Title,
+		ShowTitle:        spec.Details.ShowTitle,
+		Games:            newGameResponses(v.Event.Games),
 		Details:          newDetailsResponse(spec),
 		Currency:         string(spec.Currency),
 		Sale:             v.Sale.String(),

@@ -24,10 +24,14 @@ type EventListResponse struct {
 }
 
 type eventSummaryResponse struct {
-	ID       string `json:"id"`
-	Name     string `json:"name"`
-	Title    string `json:"title"`
-	StartsMs int64  `json:"starts_ms,omitempty"`
+	ID    string `json:"id"`
+	Name  string `json:"name"`
+	Title string `json:"title"`
+	// The title of its show, if the date has its own.
+	ShowTitle string `json:"show_title,omitempty"`
+	// It is a season whose show has no published date. Other seasons are named by their games.
+	Season   bool  `json:"season,omitempty"`
+	StartsMs int64 `json:"starts_ms,omitempty"`
 	// The time of day is still to be announced, and the start is the beginning of the day.
 	DayOnly bool `json:"day_only,omitempty"`
 }
@@ -70,7 +74,8 @@ func (s *Service) listEvents(r *server.Request) error {
 	}
 	for _, e := range events {
 		out.Events = append(out.Events,
-			eventSummaryResponse{ID: e.ID.String(), Name: e.Name, Title: e.Title, StartsMs: e.StartsMs, DayOnly: e.DayOnly})
+			eventSummaryResponse{ID: e.ID.String(), Name: e.Name, Title: e.Title, StartsMs: e.StartsMs, DayOnly: e.DayOnly,
+				ShowTitle: e.ShowTitle, Season: e.IsSeason})
 	}
 	return r.JSON(http.StatusOK, out)
 }

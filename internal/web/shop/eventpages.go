@@ -30,10 +30,11 @@ func (s *Service) redirectToShow(r *server.Request, show string) bool {
 	if err != nil {
 		return false
 	}
-	for i, date := range index.datesOf[show] {
+	coming := slices.Concat(index.datesOf[show], index.seasonsOf[show])
+	for i, date := range coming {
 		if e, err := s.cfg.Events.Get(r.Context(), date.Name); err == nil && !e.Settings().IsPast() {
 			next := url.URL{Path: "/e/" + date.Name, RawQuery: r.URL.RawQuery}
-			if i+1 < len(index.datesOf[show]) {
+			if i+1 < len(coming) {
 				next.Path += "/dates"
 			}
 			http.Redirect(r.Writer, r.Request, next.String(), http.StatusFound)
@@ -139,7 +140,9 @@ func (s *Service) completeEventView(p *server.PageRequest, v page.EventView, fra
 	v.Event = present.EventHead(p)
 	v.Sale = present.CurrentSale(p)
 	v.Tiers = present.Tiers(p)
-	v.Ends = eventinfo.TimeOfDay(d.Ends, spec, p.Locale)
+	if !spec.IsSeason() {
+		v.Ends = eventinfo.TimeOfDay(d.Ends, spec, p.Locale)
+	}
 	v.Performers = d.Performers
 	v.ContactName = d.Contact.Name
 	v.ContactEmail = d.Contact.Email
@@ -149,6 +152,8 @@ func (s *Service) completeEventView(p *server.PageRequest, v page.EventView, fra
 		v.Calendar = calendarPath(spec)
 	}
 	v.OtherDates = s.otherDates(p)
+	v.Seasons = s.offeredSeasons(p, s.publishedSeasonsOf(p.Context(), p.View.Event))
+	v.Games = gamesOfSeason(p)
 	v.Draw = queuehttp.DrawFacts(p)
 	v.Phases = present.Phases(p)
 	v.Structured = s.structuredData(p, &v)

@@ -74,6 +74,9 @@ func (s *Service) programmePage(p *server.PageRequest) error {
 	shows = shows[(filter.page-1)*showsPerPage:]
 	for _, dates := range shows[:min(len(shows), showsPerPage)] {
 		if show := s.listedShow(p, dates, listedDatesMax); len(show.Dates) > 0 {
+			if !dates[0].IsSeason {
+				show.Seasons = s.offeredSeasons(p, index.seasonsOf[dates[0].Show])
+			}
 			v.Shows = append(v.Shows, show)
 		}
 	}
@@ -153,7 +156,8 @@ func (f programmeFilter) onPage(number int) string {
 // among its performers.
 func (f programmeFilter) matches(p *server.PageRequest, e *holdfast.EventSummary) bool {
 	title := cmp.Or(e.Title, e.Name)
-	texts := []string{title, p.BrandOf(e.Organization).Text(p.Locale, title), e.Venue, e.Performers}
+	b := p.BrandOf(e.Organization)
+	texts := []string{title, b.Text(p.Locale, title), e.ShowTitle, b.Text(p.Locale, e.ShowTitle), e.Venue, e.Performers}
 	text := strings.ToLower(strings.Join(texts, " "))
 	for word := range strings.FieldsSeq(strings.ToLower(f.search)) {
 		if !strings.Contains(text, word) {
@@ -202,7 +206,7 @@ func (s *Service) listedShow(p *server.PageRequest, dates []*holdfast.EventSumma
 			continue // skip events that are being created or do not fit in the cache
 		}
 		v := event.Summary(s.cfg.Now())
-		date := page.ListedEvent{EventHead: present.EventHeadOf(p, &v.Event.Spec), Sale: present.SaleOf(&v, s.cfg.Now())}
+		date := page.ListedEvent{EventHead: present.ListedHead(p, v.Event), Sale: present.SaleOf(&v, s.cfg.Now())}
 		date.From = present.LowestPrice(v.Event, v.Geometry.OnSale)
 		date.PresaleMs, date.OnSaleMs = present.ComingSales(v.Event, s.cfg.Now())
 		if starts := v.Event.Spec.Details.Starts; starts.IsSet() {
@@ -212,6 +216,9 @@ func (s *Service) listedShow(p *server.PageRequest, dates []*holdfast.EventSumma
 		}
 		if len(show.Dates) == 0 {
 			show.EventHead = date.EventHead
+			if len(dates) > 1 {
+				show.EventHead = present.EventHeadOf(p, new(v.Event.Spec.WithShowTexts()))
+			}
 		}
 		if date.Where != show.Where {
 			show.Where = ""
@@ -234,7 +241,7 @@ func (s *Service) otherDates(p *server.PageRequest) []page.ListedEvent {
 		return nil
 	}
 	index, err := s.programmes(p.Context())
-	if err != nil {
+	if err != nil || spec.IsSeason() {
 		return nil // the page lacks the other dates
 	}
 	isThisDate := func(e *holdfast.EventSummary) bool { return e.ID == p.Event.Ref.ID }

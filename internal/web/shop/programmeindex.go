@@ -81,12 +81,13 @@ type programmeIndex struct {
 	ofOrganization map[string]*programme               // of each that has a published event in the listing
 	organizers     []string                            // the sorted names of those that have coming events
 	datesOf        map[string][]*holdfast.EventSummary // by the show's name, which the directory keeps unique
+	seasonsOf      map[string][]*holdfast.EventSummary // the same for seasons, which are no dates
 	voucherShops   []*holdfast.EventSummary            // they are in no programme
 }
 
 func newProgrammeIndex(listing *eventcache.Listing, nowMs int64) *programmeIndex {
 	x := &programmeIndex{listing: listing, untilMs: math.MaxInt64, ofOrganization: map[string]*programme{},
-		datesOf: map[string][]*holdfast.EventSummary{}}
+		datesOf: map[string][]*holdfast.EventSummary{}, seasonsOf: map[string][]*holdfast.EventSummary{}}
 	var coming []*holdfast.EventSummary
 	byOrganization := map[string][]*holdfast.EventSummary{}
 	for i := range listing.Events {
@@ -105,10 +106,18 @@ func newProgrammeIndex(listing *eventcache.Listing, nowMs int64) *programmeIndex
 		}
 	}
 	slices.SortStableFunc(coming, func(a, b *holdfast.EventSummary) int { return cmp.Compare(startOf(a), startOf(b)) })
+	for _, e := range coming {
+		if e.IsSeason {
+			x.seasonsOf[e.Show] = append(x.seasonsOf[e.Show], e)
+		} else {
+			x.datesOf[e.Show] = append(x.datesOf[e.Show], e)
+		}
+	}
+	// A season is listed by itself only until one of its show's dates is published.
+	coming = slices.DeleteFunc(coming, func(e *holdfast.EventSummary) bool { return e.IsSeason && x.datesOf[e.Show] != nil })
 	x.site = newProgramme(coming)
 	for _, e := range coming {
 		byOrganization[e.Organization] = append(byOrganization[e.Organization], e)
-		x.datesOf[e.Show] = append(x.datesOf[e.Show], e)
 	}
 	delete(byOrganization, "")
 	for _, name := range slices.Sorted(maps.Keys(byOrganization)) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -27,10 +28,18 @@ func (s *Service) showPage(p *server.PageRequest) error {
 	if err != nil {
 		return err
 	}
-	show := s.listedShow(p, index.datesOf[p.View.Event.Spec.ShowName()], eventspec.DatesMax)
-	v := page.ShowView{Event: present.EventHead(p), Dates: show.Dates, WishUnmet: p.URL.Query().Has(choicesField)}
+	spec := p.Event.Spec()
+	dates := index.datesOf[spec.ShowName()]
+	if spec.IsSeason() && len(dates) > 0 { // its limit and its waiting room are not those of the dates
+		next := url.URL{Path: "/e/" + dates[0].Name + "/dates", RawQuery: p.URL.RawQuery}
+		http.Redirect(p.Writer, p.Request.Request, next.String(), http.StatusFound)
+		return nil
+	}
+	show := s.listedShow(p, dates, eventspec.DatesMax)
+	v := page.ShowView{Event: present.EventHeadOf(p, new(spec.WithShowTexts())), Dates: show.Dates,
+		Seasons: s.offeredSeasons(p, index.seasonsOf[spec.ShowName()]), WishUnmet: p.URL.Query().Has(choicesField)}
 	v.Event.Where = show.Where
-	v.PerBuyer = int(p.View.Event.Spec.HoldRules.SeatsPerBuyer)
+	v.PerBuyer = int(spec.HoldRules.SeatsPerBuyer)
 	if p.Event.SharesRoom() {
 		s.addWaitingRoom(p, &v)
 		p.Frame.SelfContained = !v.InQueue && p.Frame.Timer == nil
@@ -123,7 +132,7 @@ func (s *Service) wishedDates(r *server.Request, w *seatwish.Wish) (dates []*eve
 		date, err := s.cfg.Events.Get(r.Context(), name)
 		if status, _ := server.HTTPError(err); err != nil && status != http.StatusNotFound {
 			return nil, err
-		} else if err != nil || date.Spec().ShowKey() != r.Event.Spec().ShowKey() {
+		} else if err != nil || date.Spec().ShowKey() != r.Event.Spec().ShowKey() || date.Spec().IsSeason() && date != r.Event {
 			return nil, apierror.Invalid("wish.dates", "the show has no date %q", name)
 		}
 		if !slices.Contains(dates, date) {

@@ -21,7 +21,7 @@ func shows() []State {
 		}
 		return v
 	})
-	return []State{
+	return append(seasons(),
 		show("join", func(*page.ShowView) {}),
 		show("walk-in", func(v *page.ShowView) {
 			v.Join.WalkIn = page.AnyDate
@@ -42,5 +42,5 @@ func shows() []State {
 			v.Admitted = true
 			v.Held = &v.Dates[1].EventHead
 		}),
-	}
+	)
 }
