@@ -46,6 +46,10 @@ func (c *checker) checkRenewal(e *event) {
 	if len(c.found) > 0 {
 		return
 	}
+	if r.State == holdfast.RenewalMoving {
+		err := r.Ballot.Record.Verify()
+		c.require(err == nil, RuleRenewal, "the wishes of %s: %v", e.id, err)
+	}
 	tickets := map[holdfast.TicketID]bool{}
 	seats := map[holdfast.SeatIndex]bool{}
 	for position := range r.count() {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file plans the changes of a purchase: exchanges of tickets, and later add-ons. The files beside it have the steps: the
@@ -63,8 +62,8 @@ func (p *changePlan) isTooSmallToCharge(e *event) bool {
 }
 
 // findOrderToChange looks for the order on all dates of the show of e, which is the date of the new seats.
-func (m *Machine) findOrderToChange(e *event, c *command.OrderChange, byStaff bool) (changeRequest, holdfast.Outcome) {
-	r := changeRequest{byStaff: byStaff}
+func (m *Machine) findOrderToChange(e *event, c *changeChoice) (changeRequest, holdfast.Outcome) {
+	r := changeRequest{byStaff: c.byStaff}
 	hold := m.findHold(c.Order.Hold())
 	if hold == 0 {
 		return r, holdfast.OrderUnknown
@@ -83,7 +82,18 @@ func (m *Machine) findOrderToChange(e *event, c *command.OrderChange, byStaff bo
 	if !r.tickets.without(m.state.allTickets(m.state.orders.At(r.order))).isEmpty() {
 		return r, holdfast.SeatNotInOrder
 	}
+	if c.isWish {
+		return r, m.state.checkBegunExchange(r.order, r.tickets)
+	}
 	return r, m.state.checkExchange(m.state.orders.At(r.order), r.tickets)
+}
+
+// checkBegunExchange is checkExchange, but also accepts unused season tickets. Only a renewal's ballot begins their exchange.
+func (s *state) checkBegunExchange(order orderSlot, tickets ticketSet) holdfast.Outcome {
+	if s.hasAllGamesAhead(order, tickets) {
+		return s.checkOrderForChange(s.orders.At(order), tickets)
+	}
+	return s.checkExchange(s.orders.At(order), tickets)
 }
 
 // checkExchange returns OK if the order can take another change, and can give up these tickets in it.
@@ -92,6 +102,11 @@ func (s *state) checkExchange(o *orderRecord, tickets ticketSet) holdfast.Outcom
 	if s.eventOf(o).spec.Vouchers.Enabled || s.eventOf(o).season != nil && !tickets.isEmpty() {
 		return holdfast.ChangeNotAllowed
 	}
+	return s.checkOrderForChange(o, tickets)
+}
+
+// checkOrderForChange is the part of checkExchange that is the same for all kinds of events.
+func (s *state) checkOrderForChange(o *orderRecord, tickets ticketSet) holdfast.Outcome {
 	details := s.detailsOf(o)
 	// An order that gives its money away must never return to unpaid.
 	isUnsettled := o.State == holdfast.OrderCapturing || o.State == holdfast.OrderUnpaid || s.invoiceDue(o, &details) > 0
@@ -142,7 +157,7 @@ func (m *Machine) planChange(e *event, r changeRequest, units []holdfast.SeatInd
 	o := s.orders.At(r.order)
 	plan := changePlan{changeRequest: r, units: slices.Clone(units), prices: prices}
 	plan.addSeatsInPlace(s, e)
-	if outcome := s.checkExchange(o, r.tickets); outcome != holdfast.OK {
+	if outcome := s.checkBegunExchange(r.order, r.tickets); outcome != holdfast.OK {
 		return plan, outcome
 	}
 	tickets := e.units.TicketsAmong(plan.units) + e.units.TicketsAmong(seatsOfTickets(m.ticketsKeptOn(e, r.order, r.tickets)))

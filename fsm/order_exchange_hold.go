@@ -22,6 +22,7 @@ type changeChoice struct {
 	selections []command.SeatSelection
 	network    holdfast.Trait
 	byStaff    bool
+	isWish     bool                      // it has won the seats in the ballot of a renewal
 	keepsLink  bool                      // it must not replace a payment link that can be paid
 	allocation holdfast.AllocationIndex  // only of staff, like types and code
 	types      []holdfast.PriceTypeIndex // see command.StaffHold
@@ -106,7 +107,7 @@ func (m *Machine) planChoice(e *event, c *changeChoice, pick pickFunc) (changeRe
 // beginPlanOfChoice finds the order, starts m.plan, and checks all that does not depend on the new seats.
 func (m *Machine) beginPlanOfChoice(e *event, c *changeChoice) (changeRequest, holdfast.Outcome) {
 	s := &m.state
-	r, lookup := m.findOrderToChange(e, &c.OrderChange, c.byStaff)
+	r, lookup := m.findOrderToChange(e, c)
 	p := m.beginPlan(e, gateRequest{network: c.network}, 0, holdfast.Public)
 	if lookup == holdfast.OK {
 		if s.dateOf(r.order) == e && c.keepsAddOns() {

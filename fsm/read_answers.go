@@ -291,6 +291,7 @@ var viewAnswers = query.Table(
 	query.Answer(query.OrderFeed, answerOrderFeed),
 	query.Answer(query.BallotDemand, answerBallotDemand),
 	query.Pages(query.BallotRecord, answerBallotRecord),
+	query.Pages(query.WishBallot, answerWishBallot),
 	query.Answer(query.Review, answerReview),
 
 	query.Pages(query.Codes, func(sv *StateView, c *query.Call, q query.Range, send func([]holdfast.Code) error) error {

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -10,7 +11,7 @@ import (
 )
 
 // This file starts a renewal, and gives out its first rights: see holdfast.Renewal. renewal_seats.go keeps their seats,
-// renewal_claim.go has the holders' answers, and renewal_steps.go the emails and the end.
+// renewal_claim.go has the holders' answers, renewal_wishes.go the ballot for better places, and renewal_steps.go the emails and the end.
 
 func init() {
 	handleChange((*Machine).startRenewal)
@@ -42,6 +43,10 @@ type renewalTerms struct {
 	NextReminder uint32 `cbor:"7,keyasint,omitzero"`
 	ReminderEnd  uint32 `cbor:"8,keyasint,omitzero"`
 	NextRelease  uint32 `cbor:"9,keyasint,omitzero"`
+
+	Wishes   holdfast.Wishes `cbor:"10,keyasint,omitzero"`
+	Ballot   *wishBallot     `cbor:"11,keyasint,omitzero"` // nil before the seal, and if there was nothing to draw
+	NextMove uint32          `cbor:"12,keyasint,omitzero"` // an index of its awards
 }
 
 // renewalDerived finds and counts a renewal's rights, by their positions. A StateView must not use it.
@@ -64,6 +69,8 @@ type rightRecord struct {
 	Claim [4]byte
 	// SameHolder says that the right before had the same holder when both were given.
 	SameHolder bool
+	WishState  holdfast.WishState
+	Wish       holdfast.Places
 }
 
 type rightAnswer uint8
@@ -129,6 +136,8 @@ func (m *Machine) startRenewal(e *event, c *command.StartRenewal) holdfast.Outco
 		return e.refuse(c, conflict("from", "these tickets cannot be renewed in this event"))
 	case r != nil && len(r.Sources) >= holdfast.RenewalSourcesMax && !slices.Contains(r.Sources, c.Source):
 		return e.refuse(c, conflict("from", "an event gives first rights to the holders of at most %d others", len(r.Sources)))
+	case c.Wishes != holdfast.NoWishes && len(e.spec.Days) > 0:
+		return e.refuse(c, conflict("wishes", "an event of several days takes no wishes"))
 	case r != nil && !r.isOpen():
 		return holdfast.RenewalNotOpen
 	}
@@ -151,6 +160,7 @@ func (m *Machine) startRenewal(e *event, c *command.StartRenewal) holdfast.Outco
 		r.Sources = append(slices.Clip(r.Sources), c.Source)
 	}
 	r.IsIncomplete = true
+	r.Wishes = cmp.Or(c.Wishes, r.Wishes)
 	m.extendRenewal(r, c.DeadlineMs)
 	return holdfast.OK
 }

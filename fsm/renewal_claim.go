@@ -197,8 +197,10 @@ func (m *Machine) declineRights(e *event, c *command.DeclineRights) holdfast.Out
 	for _, position := range positions {
 		r.rights.Edit(position).Answer = rightDeclined
 		r.countAnswer(rightDeclined)
-		r.dropSeat(position)
-		m.endReservations(e, r.rights.At(position).Seat)
+		if r.Wishes == holdfast.NoWishes { // otherwise the seat waits for the ballot
+			r.dropSeat(position)
+			m.endReservations(e, r.rights.At(position).Seat)
+		}
 	}
 	return holdfast.OK
 }

@@ -26,9 +26,16 @@ func (m *Machine) listRenewals() {
 	}
 }
 
+// awaitsDraw reports whether the wishes are sealed, and need their randomness. r may be nil.
+func (r *renewal) awaitsDraw() bool {
+	return r != nil && r.State == holdfast.RenewalSealed && r.Ballot != nil
+}
+
 // nextScheduledMs returns when advanceRenewal has something to do, or 0. r may be nil.
 func (r *renewal) nextScheduledMs() int64 {
 	switch {
+	case r.awaitsDraw():
+		return r.Ballot.DrawMs + wishDrawLateMsMax
 	case !r.isOpen():
 		return 0
 	case r.RemindMs != 0:
@@ -40,9 +47,16 @@ func (r *renewal) nextScheduledMs() int64 {
 // advanceRenewal begins the reminder or closes the renewal when that is due. Call updateNextScheduled afterwards.
 func (m *Machine) advanceRenewal(e *event) {
 	switch r := e.renewal; {
-	case !r.isOpen():
-	case e.isCalledOff() || r.DeadlineMs <= m.state.wallMs:
+	case r == nil || r.State >= holdfast.RenewalReleasing:
+	case e.isCalledOff() || r.awaitsDraw() && isDue(r.nextScheduledMs(), m.state.wallMs):
 		r.State = holdfast.RenewalReleasing
+		r.RemindMs = 0
+	case !r.isOpen():
+	case r.DeadlineMs <= m.state.wallMs:
+		r.State = holdfast.RenewalReleasing
+		if r.Wishes != holdfast.NoWishes {
+			r.State = holdfast.RenewalSealed // the next step seals, so not before a restore has found its lost claims
+		}
 		r.RemindMs = 0
 	case isDue(r.RemindMs, m.state.wallMs):
 		r.RemindMs = 0
@@ -56,7 +70,9 @@ func (m *Machine) renewalHasWork(index eventIndex) bool {
 	r := e.renewal
 	hasEmails := r.NextEmail < r.count() || r.NextReminder < r.ReminderEnd
 	mayEmail := r.isOpen() && hasEmails && e.isPublished() && e.dueEmailCount < renewalEmailsMax
-	return !m.state.pausedAfterRestore && (mayEmail || r.State == holdfast.RenewalReleasing)
+	maySeal := r.State == holdfast.RenewalSealed && r.Ballot == nil
+	mayMove := r.State == holdfast.RenewalMoving && !m.state.isSealed(e) && !m.state.sharesSealedSeats(e)
+	return !m.state.pausedAfterRestore && (mayEmail || maySeal || mayMove || r.State == holdfast.RenewalReleasing)
 }
 
 func (m *Machine) continueRenewals() {
@@ -66,6 +82,10 @@ func (m *Machine) continueRenewals() {
 	}
 	e := m.state.events[m.renewals[at]]
 	switch r := e.renewal; {
+	case r.State == holdfast.RenewalSealed:
+		m.sealWishes(e)
+	case r.State == holdfast.RenewalMoving:
+		m.moveWinners(e)
 	case r.State == holdfast.RenewalReleasing:
 		m.releaseRights(e)
 	case r.NextEmail < r.count():

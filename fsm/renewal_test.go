@@ -419,7 +419,8 @@ func heapBytes() int64 {
 	return int64(stats.HeapAlloc)
 }
 
-// BenchmarkRenewalOfAStadium reserves, emails, reminds and releases the seats of 30,000 holders in a season of 19 games.
+// BenchmarkRenewalOfAStadium reserves, emails, reminds and releases the seats of 30,000 holders in a season of 19 games. Four of five
+// renew, and all of these wish for another place.
 func BenchmarkRenewalOfAStadium(b *testing.B) {
 	for b.Loop() {
 		const deadlineMs = clubWeekMs / 2
@@ -430,7 +431,7 @@ func BenchmarkRenewalOfAStadium(b *testing.B) {
 		}
 		s.run(0, &command.PutEvent{Spec: show.Event(&show.Dates[19])}, &command.SetSale{State: holdfast.SaleOpen})
 		s.longest = 0
-		s.run(0, &command.StartRenewal{Source: lastSeason, DeadlineMs: deadlineMs})
+		s.run(0, &command.StartRenewal{Source: lastSeason, DeadlineMs: deadlineMs, Wishes: holdfast.WishesBySite})
 		before := heapBytes()
 		var lines []command.RightLine
 		for holder := range stadiumSeats {
@@ -445,8 +446,20 @@ func BenchmarkRenewalOfAStadium(b *testing.B) {
 		s.finishRenewalWork(0)
 		s.finishRenewalWork(deadlineMs - 1)
 		equal(b, "emails", s.m.state.lastEffectID, 2*stadiumSeats)
+		for holder := range stadiumSeats {
+			if holder%5 == 0 {
+				continue
+			}
+			claim := &command.ClaimRights{Tickets: oldTickets(holder, 1)}
+			s.run(0, claim, &command.PutWish{Tickets: claim.Tickets, Places: holdfast.Places{holdfast.SectionPlace(1), holdfast.TierPlace(0)}})
+			h, _ := s.m.Hold(holdfast.HoldID(claim.ID))
+			s.run(0, clubSale(&h))
+		}
 		s.finishRenewalWork(deadlineMs)
-		equal(b, "holds at the end", s.m.state.holds.Len(), 0)
+		s.run(deadlineMs, &command.DrawWishes{Secret: holdfast.QueueSecret{1}})
+		s.finishRenewalWork(deadlineMs)
+		equal(b, "winners", s.m.event(theEvent).renewalView().Winners, stadiumSeats*2/3/5)
+		equal(b, "holds at the end", s.m.state.holds.Len(), s.m.Stats().Orders)
 		s.checkInvariants()
 		b.ReportMetric(s.longest.Seconds()*1000, "longest-entry-ms")
 	}

@@ -32,6 +32,10 @@ func (r *rightRecord) fields(c *wire.Codec) {
 	c.Bool(7, &r.SameHolder)
 	wire.Uint(c, 8, &r.Order)
 	c.Fixed(9, r.Claim[:])
+	wire.Uint(c, 10, &r.WishState)
+	wire.Uint(c, 11, &r.Wish[0])
+	wire.Uint(c, 12, &r.Wish[1])
+	wire.Uint(c, 13, &r.Wish[2])
 }
 
 // isConsistent reports whether a stored renewal has the invariants on which commands and reads rely.
@@ -41,6 +45,9 @@ func (r *renewal) isConsistent(e *event) bool {
 		if int(right.Seat) >= e.units.Len() || right.Answer > rightLost || right.KeepsSeat && e.units.Owner(right.Seat) == 0 {
 			return false
 		}
+	}
+	if r.Ballot == nil && r.State == holdfast.RenewalMoving || r.Ballot != nil && !r.Ballot.isConsistent(e) {
+		return false
 	}
 	return r.State >= holdfast.RenewalOpen && r.State <= holdfast.RenewalEnded &&
 		max(r.NextEmail, r.NextReminder, r.ReminderEnd, r.NextRelease) <= r.count()

@@ -88,12 +88,21 @@ var EmailRights = define[RightAction, None](Row{Name: "emailRights", Route: "POS
 	Args:    "EVENT TICKET",
 })
 
+// GetWishBallot downloads the record of the ballot for better places: a draw.WishBallot as JSON, which has no personal data. It is not
+// found before the deadline, or if there was nothing to draw.
+var GetWishBallot = define[EventRef, File](Row{Name: "getWishBallot", Route: "GET /events/{event}/renewal/ballot",
+	Roles: FigureReaders, Command: "renewal ballot",
+	Summary: "Download the record of the ballot for better places",
+})
+
 // RenewalRequest names the holders who get a first right.
 type RenewalRequest struct {
 	EventRef
 	From string `json:"from"` // the name of an event of the same organization
 	// At the venue, such as "2028-06-30 23:59", or with an offset. A preview needs none, nor does a renewal that is open.
 	Deadline string `json:"deadline,omitempty" help:"until when the seats are reserved, at the venue, such as \"2028-06-30 23:59\""`
+	// Lets holders wish for a better place, and names the ballot's randomness: drand, which is public, or site. It cannot be turned off.
+	Wishes string `json:"wishes,omitempty" help:"let holders wish for a better place, drawn with the randomness of drand or site"`
 }
 
 // RenewalDeadline has the new deadline.
@@ -133,7 +142,7 @@ type Holder struct {
 
 // Renewal is the state of an event's renewal.
 type Renewal struct {
-	State    string     `json:"state"` // open, releasing or ended
+	State    string     `json:"state"` // open, sealed, moving, releasing or ended
 	From     []string   `json:"from"`  // the ids of the sources
 	Deadline time.Time  `json:"deadline"`
 	RemindAt *time.Time `json:"remind_at,omitempty"` // missing once the reminder has begun
@@ -148,6 +157,12 @@ type Renewal struct {
 	Declined   int `json:"declined"`
 	Unanswered int `json:"unanswered"`
 	Unsent     int `json:"unsent"` // seats whose holders have yet to be emailed
+
+	Wishes string `json:"wishes,omitempty"` // as in RenewalRequest
+	// Of the ballot, from the deadline on: the orders that take part and that have won, and the digest of its record.
+	Entries int    `json:"entries,omitempty"`
+	Winners int    `json:"winners,omitempty"`
+	Digest  string `json:"digest,omitempty"`
 }
 
 // RightsRequest asks for a page of rights.
@@ -182,6 +197,8 @@ type Right struct {
 	Seat  string `json:"seat"`
 	State string `json:"state"`           // open, in_checkout, claimed, declined or expired
 	Order string `json:"order,omitempty"` // the code of the order that has claimed it
+	// On one right of each order in the ballot: entered, moved, offered (a payment link), failed (won, but not changed) or lost.
+	Wish string `json:"wish,omitempty"`
 }
 
 // RightsChoice names rights by Holder.Ticket.

@@ -56,6 +56,8 @@ const (
 	tagCommitment = 4
 	tagEntry      = 5
 	tagWeights    = 6
+	tagWishBallot = 7
+	tagWish       = 8
 )
 
 // Leaf returns the Merkle leaf hash of a visitor's queue key.

@@ -12,6 +12,7 @@ import (
 const (
 	RenewalSourcesMax = 8
 	RightsMax         = 200_000 // in one target
+	WishesMax         = 50_000  // orders in one ballot
 	RightsPerReadMax  = 1000
 )
 
@@ -21,11 +22,13 @@ type RenewalState uint8
 // The states of a renewal, in the order in which it passes through them.
 const (
 	RenewalOpen      RenewalState = 1 // rights can be claimed
-	RenewalReleasing RenewalState = 2 // the seats that are left go to the waitlist, and on sale
-	RenewalEnded     RenewalState = 3
+	RenewalSealed    RenewalState = 2 // the ballot of wishes awaits its draw
+	RenewalMoving    RenewalState = 3 // its winners get their seats
+	RenewalReleasing RenewalState = 4 // the seats that are left go to the waitlist, and on sale
+	RenewalEnded     RenewalState = 5
 )
 
-var renewalStateNames = []string{"", "open", "releasing", "ended"}
+var renewalStateNames = []string{"", "open", "sealed", "moving", "releasing", "ended"}
 
 func (s RenewalState) String() string { return enumName(renewalStateNames, "renewal_state_", uint8(s)) }
 
@@ -44,7 +47,72 @@ type Renewal struct {
 	Holders                   int
 	Rights, Claimed, Declined int // seats
 	Unsent                    int // seats whose holder's email is not in the outbox yet
+
+	Wishes Wishes `cbor:",omitzero"`
+	// The other fields are those of the sealed ballot of wishes: see draw.WishBallot.
+	Entries, Winners int    `cbor:",omitzero"`
+	Digest           []byte `cbor:",omitempty"`
+	Round            uint64 `cbor:",omitzero"`
+	DrawMs           int64  `cbor:",omitzero"` // from when it can be drawn
 }
+
+// Wishes says whether holders can wish for a better place, and where the randomness of their ballot comes from. The numbers are stored.
+type Wishes uint8
+
+// The choices for wishes.
+const (
+	NoWishes       Wishes = 0
+	WishesByBeacon Wishes = 1 // drand's quicknet
+	WishesBySite   Wishes = 2
+)
+
+var wishesNames = []string{"", "drand", "site"}
+
+func (w Wishes) String() string { return wishesNames[min(w, WishesBySite)] }
+
+// ParseWishes is the inverse of String.
+func ParseWishes(name string) (_ Wishes, ok bool) {
+	at := slices.Index(wishesNames, name)
+	return Wishes(max(at, 0)), at >= 0
+}
+
+// A Place is a section or a tier that a holder wishes for. Zero is none.
+type Place uint16
+
+// Places are a holder's choices, the first first.
+type Places [3]Place
+
+const firstTierPlace Place = 0xF000
+
+// SectionPlace returns the place of a section.
+func SectionPlace(section SectionIndex) Place { return Place(section) + 1 }
+
+// TierPlace returns the place of a tier.
+func TierPlace(tier TierIndex) Place { return firstTierPlace + Place(tier) }
+
+// Index returns the index of the section or the tier.
+func (p Place) Index() (_ int, isTier bool) {
+	if p >= firstTierPlace {
+		return int(p - firstTierPlace), true
+	}
+	return int(p) - 1, false
+}
+
+// WishState says what has become of a wish that is in the ballot. The numbers are stored.
+type WishState uint8
+
+// The states of a wish.
+const (
+	WishEntered WishState = 1
+	WishMoved   WishState = 2
+	WishOffered WishState = 3 // its seats cost more, so its buyer has got a payment link
+	WishFailed  WishState = 4 // it has won, but its order could not be changed
+	WishLost    WishState = 5
+)
+
+var wishStateNames = []string{"", "entered", "moved", "offered", "failed", "lost"}
+
+func (s WishState) String() string { return wishStateNames[min(s, WishLost)] }
 
 // RightState says what has become of a first right.
 type RightState uint8
@@ -74,6 +142,9 @@ type Right struct {
 	// IsFixed is set in RightInCheckout if a payment or a bank transfer has begun, so that another claim cannot replace the hold.
 	IsFixed bool      `cbor:",omitzero"`
 	Order   OrderCode `cbor:",omitzero"` // that has claimed it; public frontends do not get it
+	Wish    Places    `cbor:",omitzero"`
+	// WishState is set on the right by which an order has entered the ballot.
+	WishState WishState `cbor:",omitzero"`
 }
 
 // CanBeAnswered reports whether the right can be claimed or declined while its renewal is open.

@@ -2,6 +2,7 @@ package frontend_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
@@ -243,6 +245,59 @@ func TestStaffRunARenewalInTheDashboard(t *testing.T) {
 	}
 	post("/renewal/deadline", url.Values{"do": {"end"}}).WantRedirect(base + "/renewal")
 	s.Owner.Get(s.Frontend, base+"/renewal").Want(200).WantText("The first rights ended on")
+}
+
+func TestSeasonTicketHoldersRenewAndWinABetterPlace(t *testing.T) {
+	const club = webtest.ClubFile + "organization: acme\n"
+	s := newRenewalShop(t)
+	next := organizer.EventRef{Event: "next-season"}
+	nextYear := strings.NewReplacer("wolves", "next", "2037", "2038", "'100.00'", "'110.00'")
+	for show, file := range map[string]string{"wolves": club, "next": nextYear.Replace(club)} {
+		webtest.StaffCall(s.FullShop, organizer.CreateEvent, organizer.EventFile{File: file})
+		webtest.StaffCall(s.FullShop, organizer.PublishEvent, organizer.EventAction{Event: show})
+	}
+	s.sellSeats("wolves-season", "Bob", "bob@example.org", "Stand/A/1", "Stand/A/2")
+	s.sellSeats("wolves-1", "Cy", "cy@example.org", "Stand/B/1")
+	s.sellSeats("next-2", "Dee", "", "Stand/A/2")
+	terrace := organizer.Selection{Section: "Terrace", General: 1}
+	webtest.StaffCall(s.FullShop, organizer.Sell,
+		organizer.SellRequest{EventAction: organizer.EventAction{Event: "wolves-season"}, Selection: terrace, By: "cash", Name: "Ann", Email: "ann@example.org"})
+	plan := webtest.StaffCall(s.FullShop, organizer.StartRenewal,
+		organizer.RenewalRequest{EventRef: next, From: "wolves-season", Deadline: "2038-06-30 23:59", Wishes: "site"})
+	if plan.Seats != 2 || len(plan.Problems) != 1 {
+		t.Errorf("the start: %+v", plan)
+	}
+	links := s.links(2)
+	link := links["ann@example.org"]
+	ann := webtest.NewBrowser(t)
+	ann.Get(s.Frontend, links["bob@example.org"]).Want(200).WantText("Stand, row A, seat 1", "€110.00")
+	own := ticketsOn(ann.Get(s.Frontend, link).Want(200).WantText("Wish for a better place"))
+	s.answer(ann, link, "buy", own...).WantRedirect("/e/next-season/checkout")
+	s.payClaim(ann, next.Event, "ann@example.org")
+	path, token, _ := strings.Cut(link, "?t=")
+	stand := ann.Get(s.Frontend, link).WantText("Save my wish").Find(`<option value="(\d+)">Stand<`)
+	for place, want := range map[string]string{"x": `class="notice`, "999": `class="notice`, stand: `" selected>Stand<`} {
+		ann.Form(s.Frontend, link, path, url.Values{"t": {token}, "do": {"keep"}, "place": {place, "0", "0"}}).WantRedirect(link)
+		ann.Get(s.Frontend, link).WantText(want)
+	}
+
+	webtest.StaffCall(s.FullShop, organizer.EndRenewal, next)
+	webtest.Until(t, "the winner has a payment link", func() bool {
+		emails, _ := s.Settle()
+		return slices.ContainsFunc(emails, func(e webtest.SentEmail) bool {
+			return e.Reason == holdfast.NotificationPaymentLink && strings.Contains(e.Message.Text, "€86.00")
+		})
+	})
+	var file bytes.Buffer
+	var record draw.WishBallot
+	if err := webtest.StaffCall(s.FullShop, organizer.GetWishBallot, next).Write(&file); err != nil {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal(file.Bytes(), &record); err != nil || record.Verify() != nil || len(record.Awards) != 1 {
+		t.Fatalf("the record %s: %v, %v", &file, err, record.Verify())
+	}
+	ann.Get(s.Frontend, link).WantText("You have won a better place that costs more.", fmt.Sprint(record.Wishes[0].ID), fmt.Sprintf("%x", record.Digest))
+	s.Owner.Get(s.Frontend, "/dashboard/events/next-season/renewal").Want(200).WantText("Winners: 1.", "Offered a better place")
 }
 
 func TestARenewalRefusesBadInput(t *testing.T) {

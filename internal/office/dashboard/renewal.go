@@ -97,7 +97,8 @@ func (req *request) renderRenewal(page renewalPage) error {
 
 // startRenewal shows the preview, whose form then starts it.
 func (d *Dashboard) startRenewal(req *request) error {
-	in := organizer.RenewalRequest{EventRef: req.eventRef(), From: req.PostFormValue("from"), Deadline: req.PostFormValue("deadline")}
+	in := organizer.RenewalRequest{EventRef: req.eventRef(), From: req.PostFormValue("from"), Deadline: req.PostFormValue("deadline"),
+		Wishes: req.PostFormValue("wishes")}
 	page := renewalPage{Started: req.PostFormValue("do") == "start"}
 	operation := organizer.PreviewRenewal
 	if page.Started {

@@ -45,6 +45,10 @@ type plannedRight struct {
 }
 
 func startRenewal(c *Call, in *organizer.RenewalRequest) (none organizer.RenewalPlan, _ error) {
+	wishes, isKnown := holdfast.ParseWishes(in.Wishes)
+	if !isKnown {
+		return none, apierror.Invalid("wishes", "use drand or site, or leave it out; nothing was changed")
+	}
 	deadlineMs, err := c.deadlineOfStart(in.Deadline)
 	if err != nil {
 		return none, err
@@ -57,7 +61,7 @@ func startRenewal(c *Call, in *organizer.RenewalRequest) (none organizer.Renewal
 	if len(parts[0].Lines) == 0 && plan.earlier == 0 {
 		return none, apierror.Invalid("from", "none of its holders' seats can be reserved in this event; nothing was changed")
 	}
-	if err := c.send(&command.StartRenewal{Source: plan.source.ID, DeadlineMs: deadlineMs}); err != nil {
+	if err := c.send(&command.StartRenewal{Source: plan.source.ID, DeadlineMs: deadlineMs, Wishes: wishes}); err != nil {
 		return none, err
 	}
 	for _, part := range parts {

@@ -1,8 +1,11 @@
 package operation
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/hex"
+	"io"
 	"iter"
 	"slices"
 	"strings"
@@ -34,6 +37,7 @@ func init() {
 		page, err := c.eventPage(holdfast.EventFilter{NewestFirst: true, Limit: newestEventsMax})
 		return page.Events, err
 	})
+	handle(organizer.GetWishBallot, getWishBallot)
 	handle(organizer.ListRights, listRights)
 	handle(organizer.FindRights, findRights)
 	handle(organizer.ExportRights, exportRights)
@@ -68,7 +72,8 @@ func getRenewal(c *Call, _ *organizer.EventRef) (none organizer.Renewal, _ error
 	}
 	out := organizer.Renewal{State: r.State.String(), Deadline: holdfast.WallTime(r.DeadlineMs).UTC(), Incomplete: r.IsIncomplete,
 		AwaitsPublication: r.AwaitsPublication, Holders: r.Holders, Seats: r.Rights, Claimed: r.Claimed, Declined: r.Declined,
-		Unanswered: r.Rights - r.Claimed - r.Declined, Unsent: r.Unsent}
+		Unanswered: r.Rights - r.Claimed - r.Declined, Unsent: r.Unsent,
+		Wishes: r.Wishes.String(), Entries: r.Entries, Winners: r.Winners, Digest: hex.EncodeToString(r.Digest)}
 	if r.RemindMs != 0 {
 		out.RemindAt = new(holdfast.WallTime(r.RemindMs).UTC())
 	}
@@ -76,6 +81,14 @@ func getRenewal(c *Call, _ *organizer.EventRef) (none organizer.Renewal, _ error
 		out.From = append(out.From, source.String())
 	}
 	return out, nil
+}
+
+func getWishBallot(c *Call, _ *organizer.EventRef) (organizer.File, error) {
+	pages, err := conn.AllPages(c, c.Client, c.Event.EventRef, query.WishBallot, query.None{})
+	return organizer.File{Name: c.Event.Name + "-wishes.json", ContentType: "application/json", Write: func(w io.Writer) error {
+		_, err := w.Write(bytes.Join(pages, nil))
+		return err
+	}}, err
 }
 
 func (c *Call) parseRenewalDeadline(text string) (unixMs int64, _ error) {
@@ -283,7 +296,7 @@ func (c *Call) describeRights(rights []holdfast.Right) ([]organizer.Right, error
 }
 
 func (c *Call) describeRight(holder organizer.Holder, right holdfast.Right) organizer.Right {
-	out := organizer.Right{Holder: holder, Seat: c.Event.Layout.Label(right.Seat), State: right.State.String()}
+	out := organizer.Right{Holder: holder, Seat: c.Event.Layout.Label(right.Seat), State: right.State.String(), Wish: right.WishState.String()}
 	if right.Order != 0 {
 		out.Order = right.Order.String()
 	}
@@ -350,14 +363,14 @@ func exportRights(c *Call, in *organizer.RightsExport) (file organizer.File, _ e
 	rows := func(yield func([]any, error) bool) {
 		for _, source := range r.Sources {
 			for x, err := range c.holdersWithRights(source, rights) {
-				if !yield([]any{x.Name, x.Email, x.Seat, x.State, x.Order, x.FromOrder, x.Ticket}, err) || err != nil {
+				if !yield([]any{x.Name, x.Email, x.Seat, x.State, x.Order, x.FromOrder, x.Ticket, x.Wish}, err) || err != nil {
 					return
 				}
 			}
 		}
 	}
 	return TableFile(c.Event.Name+"-renewal", format, sheet.Table{Name: "Renewal", Rows: rows,
-		Columns: []string{"name", "email", "seat", "state", "order", "earlier_order", "ticket"}}), nil
+		Columns: []string{"name", "email", "seat", "state", "order", "earlier_order", "ticket", "wish"}}), nil
 }
 
 // holdersWithRights yields each ticket of a source that has a right, or is entitled to one.

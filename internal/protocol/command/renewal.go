@@ -17,12 +17,14 @@ type StartRenewal struct {
 	Header     `cbor:"-"`
 	Source     holdfast.EventID `cbor:"1,keyasint,omitzero"`
 	DeadlineMs int64            `cbor:"2,keyasint,omitzero"` // Unix milliseconds
+	Wishes     holdfast.Wishes  `cbor:"3,keyasint,omitzero"` // zero keeps the choice of an earlier start
 }
 
 var _ = declare[StartRenewal](142, "start_renewal", owners, audited)
 
 func (c *StartRenewal) Validate() error {
-	return cmp.Or(inRange("source", c.Source, 1, holdfast.EventsMax), inRange("deadline", c.DeadlineMs, 1, eventspec.InstantMsMax))
+	return cmp.Or(inRange("source", c.Source, 1, holdfast.EventsMax), inRange("deadline", c.DeadlineMs, 1, eventspec.InstantMsMax),
+		inRange("wishes", c.Wishes, 0, holdfast.WishesBySite))
 }
 
 // RightsPerPartMax limits the lines of one PutRights. The shard executes them in one log entry.
@@ -105,3 +107,27 @@ type EmailRights struct {
 }
 
 var _ = declare[EmailRights](147, "email_rights", owners|role.BoxOffice|role.Support, audited|keyed)
+
+// PutWish replaces the wish of some rights. It counts for those that are claimed and paid by the deadline.
+type PutWish struct {
+	Header  `cbor:"-"`
+	Tickets []holdfast.TicketID `cbor:"1,keyasint,omitempty"`
+	Places  holdfast.Places     `cbor:"2,keyasint,omitzero"`
+}
+
+var _ = declare[PutWish](148, "put_wish", frontends, 0)
+
+func (c *PutWish) Validate() error { return validRightTickets(c.Tickets) }
+
+// DrawWishes is DrawBallot for the sealed wishes of a renewal.
+type DrawWishes struct {
+	Header `cbor:"-"`
+	Beacon holdfast.BeaconRound `cbor:"1,keyasint,omitzero"`
+	Secret holdfast.QueueSecret `cbor:"2,keyasint,omitzero"`
+}
+
+var _ = declare[DrawWishes](149, "draw_wishes", frontends, 0)
+
+func (c *DrawWishes) Validate() error {
+	return (&DrawBallot{Beacon: c.Beacon, Secret: c.Secret}).Validate()
+}

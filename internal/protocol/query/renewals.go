@@ -12,6 +12,8 @@ var (
 	AllRights = define[Range, []holdfast.Right]("all_rights", trusted|office, 0)
 	// OpenRenewals lists those of an organization's published events.
 	OpenRenewals = define[RenewalsRequest, Part[[]holdfast.Renewal]]("open_renewals", programs, OfShard)
+	// WishBallot has the parts of the JSON of a draw.WishBallot. It is not found before the seal.
+	WishBallot = define[None, []byte]("wish_ballot", trusted|office, FromView|Paged|Paced)
 )
 
 // RightsRequest names tickets of a renewal's sources.
@@ -20,4 +22,5 @@ type RightsRequest struct{ Tickets []holdfast.TicketID }
 // RenewalsRequest names an organization. It is empty for the events that have none.
 type RenewalsRequest struct {
 	Organization string `cbor:",omitzero"`
+	AwaitDraw    bool   `cbor:",omitzero"` // asks instead for the renewals of all organizations whose wishes can be drawn
 }

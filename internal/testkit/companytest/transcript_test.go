@@ -477,7 +477,7 @@ var notInTranscript = map[string]string{
 	"operation previewRenewal": inRenewalTests, "operation startRenewal": inRenewalTests, "operation getRenewal": inRenewalTests,
 	"operation extendRenewal": inRenewalTests, "operation endRenewal": inRenewalTests, "operation listRights": inRenewalTests,
 	"operation findRights": inRenewalTests, "operation exportRights": inRenewalTests, "operation claimRights": inRenewalTests,
-	"operation declineRights": inRenewalTests, "operation emailRights": inRenewalTests,
+	"operation declineRights": inRenewalTests, "operation emailRights": inRenewalTests, "operation getWishBallot": inRenewalTests,
 	"email first_right": inRenewalTests, "email first_right_reminder": inRenewalTests,
 
 	"email voucher_expiring": "it comes after a year at the earliest; see voucher_shop_test.go of fsm",

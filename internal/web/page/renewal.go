@@ -18,6 +18,27 @@ type RenewalView struct {
 	HasBasket  bool // this browser is in the checkout
 	// AsksToDecline says that Open has the seats that the holder has chosen to give up, which they must confirm.
 	AsksToDecline bool
+	Wish          *PlaceWish // nil unless the holder can wish for a better place, or is in that ballot
+}
+
+// PlaceWish has the form for a wish or, after the deadline, the holder's entries in the ballot.
+type PlaceWish struct {
+	Chosen          []holdfast.Place
+	Tiers, Sections []PlaceOption
+	Entries         []PlaceWishEntry
+	Digest          string
+}
+
+// PlaceOption is a place that a holder can wish for.
+type PlaceOption struct {
+	Place holdfast.Place
+	Name  string
+}
+
+// PlaceWishEntry is the wish of one order.
+type PlaceWishEntry struct {
+	ID    string // as in the ballot's record
+	State string // the name of a holdfast.WishState
 }
 
 // RightSeat is the seat of one first right.

@@ -47,9 +47,10 @@ type BeaconFetcher struct {
 	// PaymentsPerSecond returns the limit of a payment account, or 0 if it is unknown. It may be nil.
 	PaymentsPerSecond func(account string) float64
 
-	upcoming map[holdfast.EventID]*upcomingDraw // accessed only by the Run goroutine, so it needs no lock
-	draws    atomic.Uint64                      // see Draws
-	failures atomic.Uint64                      // see Failures
+	upcoming      map[holdfast.EventID]*upcomingDraw // accessed only by the Run goroutine, so it needs no lock
+	wishesAskedAt time.Time                          // likewise
+	draws         atomic.Uint64                      // see Draws
+	failures      atomic.Uint64                      // see Failures
 
 	needsRelays atomic.Bool // an upcoming draw uses drand
 
@@ -104,6 +105,10 @@ func (b *BeaconFetcher) Run(ctx context.Context) {
 	for pause := interval; timing.Sleep(ctx, pause); {
 		b.refresh(ctx)
 		pause = idlePolls * interval
+		if time.Since(b.wishesAskedAt) >= pause {
+			b.wishesAskedAt = time.Now()
+			b.drawWishes(ctx)
+		}
 		for _, d := range b.upcoming {
 			if d.awaitsOffer && !time.Now().Before(d.offerAt) {
 				d.offerAt = time.Now().Add(idlePolls * interval)

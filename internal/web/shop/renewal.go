@@ -80,7 +80,7 @@ func (s *Service) renewalPage(p *server.PageRequest, own ownRights) error {
 
 func renewalView(p *server.PageRequest, own ownRights) page.RenewalView {
 	v := page.RenewalView{Frame: p.Frame, Event: present.EventHead(p), Token: p.FormValue("t"), DeadlineMs: own.renewal.DeadlineMs,
-		IsOver: own.renewal.State != holdfast.RenewalOpen}
+		IsOver: own.renewal.State != holdfast.RenewalOpen, Wish: placeWish(p.Event.Spec(), own)}
 	event := p.View.Event
 	for _, right := range own.rights {
 		t := ordersummary.NewTicket(event.Layout, 0, ordersummary.TicketOf(event, right))
@@ -102,6 +102,9 @@ func (s *Service) renewalForm(p *server.PageRequest, own ownRights) error {
 	back := "/renew"
 	if token := p.FormValue("t"); token != "" {
 		back += "?t=" + url.QueryEscape(token)
+	}
+	if err := s.saveWish(p, own.rights); err != nil {
+		return p.RedirectError(err, back)
 	}
 	own.rights = slices.DeleteFunc(own.rights, func(right holdfast.Right) bool {
 		return !slices.Contains(p.PostForm["ticket"], right.Ticket.String())
