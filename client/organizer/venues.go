@@ -89,6 +89,7 @@ type SeatingPlanFile struct {
 	Data     []byte `json:"data" cli:"file,required" help:"the seating plan"`
 	Type     string `json:"type,omitempty" help:"yaml (a plan of holdfast, the default), csv (also for XLSX) or pretix"`
 	Encoding string `json:"encoding,omitempty" help:"the encoding of a text file that is not Unicode, such as windows-1252"`
+	Version  string `json:"version,omitempty" help:"save only if the plan still has this version, as exported; none for a new plan"`
 }
 
 // ExportSeatingPlan returns a saved seating plan as a YAML file.
@@ -99,7 +100,8 @@ var ExportSeatingPlan = define[SeatingPlanRef, ExportedPlan](Row{Name: "exportSe
 
 // ExportedPlan has the file of a seating plan.
 type ExportedPlan struct {
-	File string `json:"file"`
+	File    string `json:"file"`
+	Version string `json:"version"` // changes with the plan
 }
 
 // DeleteSeatingPlan deletes a seating plan of a saved venue.

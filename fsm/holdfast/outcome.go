@@ -87,6 +87,8 @@ const (
 	WebhookUnknown Outcome = 173
 	// VenueUnknown: the organization has no such saved venue.
 	VenueUnknown Outcome = 176
+	// PlanChanged: someone else has saved or deleted the seating plan since the sender read it.
+	PlanChanged Outcome = 231
 	// NameTaken: another show has reserved the name of a new event or of its show. Or the organization has another API
 	// key of this name, or another webhook with this URL.
 	NameTaken Outcome = 175
@@ -425,7 +427,7 @@ func Outcomes() []Outcome {
 		OK, CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull, UpgradePending, EventUnknown,
 		EventNotOpen, EventPaused, EventClosed, EventChanged, EventConflict, EventInvalid, ConfirmationRequired,
 		EventsFull, KeysFull, NotAnOwner, ProfileChanged, BankRecordChanged, InvitationUnknown, WebhookUnknown,
-		VenueUnknown, NameTaken, CustomerChanged, CustomersFull,
+		VenueUnknown, PlanChanged, NameTaken, CustomerChanged, CustomersFull,
 		OrganizationFull, UsersFull, ImagesFull, CodesFull, EventMigrated, EventNotMigratable, EventOffloaded,
 		EventNotFinished, RenewalNotOpen, RightNotOpen, RightInPayment,
 		BallotOnly, BallotNotOpen, QueueNotOpen, QueueEnded, QueueConflict, QueueNotDrawn,
@@ -548,6 +550,10 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	WebhookUnknown: {"webhook_unknown", "the organization has no such webhook; nothing was changed"},
 	VenueUnknown:   {"venue_unknown", "the organization has no such saved venue; nothing was changed"},
+	PlanChanged: {
+		"plan_changed",
+		"someone else has saved or deleted this seating plan in the meantime; nothing was changed: read it again",
+	},
 	OrganizationFull: {
 		"organization_full",
 		"the organization has reached its limit for these; nothing was changed: remove those that it no longer needs",

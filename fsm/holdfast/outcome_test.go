@@ -37,6 +37,7 @@ const pinnedOutcomes = `
 172 invitation_unknown
 173 webhook_unknown
 176 venue_unknown
+231 plan_changed
 175 name_taken
 134 customer_changed
 135 customers_full

@@ -3588,8 +3588,9 @@ components:
     ExportedPlan:
       properties:
         file: {type: string}
+        version: {type: string, description: changes with the plan}
       type: object
-      required: [file]
+      required: [file, version]
       description: ExportedPlan has the file of a seating plan.
     Failure:
       properties:
@@ -5516,6 +5517,7 @@ components:
         data: {type: string, contentEncoding: base64, description: the seating plan}
         type: {type: string, description: 'yaml (a plan of holdfast, the default), csv (also for XLSX) or pretix'}
         encoding: {type: string, description: 'the encoding of a text file that is not Unicode, such as windows-1252'}
+        version: {type: string, description: 'save only if the plan still has this version, as exported; none for a new plan'}
       additionalProperties: false
       type: object
       required: [data]

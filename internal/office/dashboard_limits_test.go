@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/planeditor"
 )
 
 // These limits were once the dashboard's own. The tests try them on the HTTP API.
@@ -101,27 +102,12 @@ func TestAFormBlocksALimitedNumberOfSeats(t *testing.T) {
 		}
 		spec.Sections = append(spec.Sections, stand)
 	})
-	f := s.as(holdfast.RoleOwner).form(gala+"/edit/seats").set("seats.action", "block")
-	f.values["section"] = []string{"0", "1"}
-	f.send().is(422, "at most 10,000 seats")
-	f.send("section", "1").is(200, "Blocked: 10,000 seats")
+	p := s.as(holdfast.RoleOwner).openPlan(gala + "/edit/seats")
+	p.EachSeat(func(_ eventspec.SeatName, marks *planeditor.Marks) { *marks = blockNow })
+	p.isRefused("at most 10,000 seats")
+	p.mark(0, blockNow, 0).save().want(200, "Blocked: 10,000 seats")
 	if got := s.current().Total; got != (holdfast.Counts{Available: 1, Blocked: 10_000}) {
 		t.Errorf("got %+v, want all but one seat blocked", got)
-	}
-}
-
-func TestSeatsAreBlockedOnMoreDatesThanTheNoticeNames(t *testing.T) {
-	s := newSite(t, startsAt("2041-03-01 19:30"))
-	b := s.as(holdfast.RoleOwner)
-	for i, want := range []string{"Hall.", "; 1 more date.", "; 2 more dates."} {
-		b.post(gala+"/edit/copy", "weeks", fmt.Sprint(3+i)).want(200)
-		got := b.form(gala+"/edit/seats").send("seats.action", "block", "seat", fmt.Sprint(i)).find(`(Blocked: [^<]*)`)
-		if strings.Count(got, "2041") != 4 || !strings.HasSuffix(got, want) {
-			t.Errorf("on %d dates: %q, want four of them and the end %q", 4+i, got, want)
-		}
-	}
-	if got := s.named("gala-2041-04-05-1930").Total.Blocked; got == 0 {
-		t.Error("no seat is blocked on the last date")
 	}
 }
 

@@ -58,8 +58,8 @@ func TestAHoldForOneNightLeavesTheOthersOnSale(t *testing.T) {
 func TestAStandingHoldGetsOnlyAvailableTickets(t *testing.T) {
 	t.Parallel()
 	b := newSite(t).as(holdfast.RoleOwner)
-	b.form(gala+"/edit/seats").send("standing.name", "Floor", "standing.capacity", "0").is(422, "give a number from 1 to")
-	b.form(gala+"/edit/seats").send("standing.name", "Floor", "standing.capacity", "6").confirm()
+	b.openPlan(gala+"/edit/seats").addStanding("Floor", 0).isRefused("needs either rows or a capacity")
+	b.openPlan(gala+"/edit/seats").addStanding("Floor", 6).save()
 	b.sell(23, 24, 25)
 	add := func(quantity string) *form {
 		return b.form(gala+"/edit/allocations").send("add", "allocations").

@@ -2,16 +2,12 @@ package office_test
 
 import (
 	"fmt"
-	"reflect"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 const (
@@ -66,7 +62,7 @@ func TestADatePicksASavedVenue(t *testing.T) {
 		b.post(venues, "action", "save", "name", "Cable Hall", "city", "Helsinki", "time_zone", "Europe/Helsinki").want(200, "is saved")
 	}
 	b.get(venues).want(200, "Cable Hall").lacks("cable-hall-2")
-	b.form(venues+"/plan?venue=cable-hall").send("seating.template", "standing", "seating.capacity", "70").saved()
+	b.openPlan(venues+"/plan?venue=cable-hall").addStanding("Admission", 70).save()
 	b.form(gala+"/edit/details").send("dates["+thirdDate+"].venue.pick", "cable-hall/Standard").
 		is(200, "This date changes", "Helsinki, Cable Hall", "set its price").confirm()
 	b.wantOfDates("capacity", capacityOf, "[20 20 70]")
@@ -92,48 +88,6 @@ func markedSeats(e view.Event) any {
 	return marked
 }
 
-func TestSeatsAreEditedOnTheMap(t *testing.T) {
-	b := newTour(t)
-	mark := func(date, action string, seats ...string) *form {
-		f := b.form(date+"/edit/seats").set("seats.action", action)
-		f.values["seat"] = seats
-		return f
-	}
-	mark(atBarn, "wheelchair", "10").send().is(200, "This date changes").confirm()
-	mark(atBarn, "companion", "11", "12").send().confirm()
-	mark(gala, "restricted", "9", "10", "12").send().is(200, "These 2 dates change").confirm()
-	mark(gala, "tier:", "3", "12").send("seats.new_tier", "Gold", "for_dates", thirdDate).confirm()
-	b.wantOfDates("seats", markedSeats, "[[9r 10r 12r] [10w 11c 12c] [3Gold 9r 10r 12rGold]]")
-	mark(atBarn, "ordinary", "12").send().confirm()
-	mark(gala, "clear", "10").send().confirm()
-	b.wantOfDates("seats", markedSeats, "[[9r 12r] [10w 11c] [3Gold 9r 10r 12rGold]]")
-
-	mark(atBarn, "block", "1", "2").send().saved()
-	mark(atBarn, "unblock", "2").send().saved()
-	b.wantOfDates("blocked", func(e view.Event) any { return e.Total.Blocked }, "[0 1 0]")
-
-	b.get(gala+"/orders/"+b.sell(8, 9).String()).want(200, "seat 10 (restricted view)").lacks("seat 9 (restricted")
-	mark(gala, "tier:Gold", "8").send().is(422)
-	mark(gala, "restricted", "8").send().is(200, "This affects ticket holders", "restricted view: 1")
-}
-
-func TestTheStageDecidesWhichSeatsAreBest(t *testing.T) {
-	b := newHamlet(t)
-	b.form(hamlet+"/edit/allocations").send("add", "allocations").send("allocations[#1].name", "Press", "seat", "30").saved()
-	b.form(hamlet+"/edit/seats").is(200, "get Stalls from A").send("stage.side", "bottom").is(200, "get Balcony from").confirm()
-	b.file("hamlet").want(200, "name: Press seats: - section: Stalls rows: B seats: 7-7")
-	b.nameSeller(hamlet)
-	b.post(hamlet+"/edit/publish", "open", "yes").want(200, "on sale")
-	e := b.named("hamlet")
-	h, err := b.client.Hold(t.Context(),
-		client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerID{1}, Selections: []client.Selection{client.Best{Count: 1}}})
-	b.must(err)
-	if seat, _ := e.Layout.SeatName(h.Seats[0]); seat.Section != "Balcony" || seat.Row == "A" {
-		t.Errorf("the best seat is %s, want one in the last row of the balcony", seat)
-	}
-	b.get(hamlet+"/edit/seats").want(200, "this order stays").lacks(`name="stage.side"`)
-}
-
 func TestASaleClosesAtADistanceFromEachDate(t *testing.T) {
 	b := newTour(t)
 	b.form(gala+"/edit/phases").send("add", "phases").
@@ -145,58 +99,5 @@ func TestASaleClosesAtADistanceFromEachDate(t *testing.T) {
 			return (e.Spec.Phases[0].Closes.UnixMs - e.Spec.Details.Starts.UnixMs) / 60_000
 		},
 			fmt.Sprint([]int{minutes, minutes, minutes}))
-	}
-}
-
-func TestSeatsAreBlockedOnAllTickedDatesOrNone(t *testing.T) {
-	b := newTour(t)
-	b.event = b.named(thirdDate).EventRef
-	b.sell(4)
-	b.form(gala+"/edit/seats").send("seats.action", "block", "seat", "4").is(422, "seat 5 is held or sold on Thursday")
-	b.wantOfDates("blocked", func(e view.Event) any { return e.Total.Blocked }, "[0 0 0]")
-}
-
-// Each seat has a position of its own once the stage is placed. With -v, this prints how long the steps take.
-func TestAStadiumIsEditedOnTheMap(t *testing.T) {
-	sections := soak.Pick(12, 90)
-	b := newHamlet(t)
-	b.form(hamlet+"/edit/plan").attach("seating.plan", "stadium.yaml",
-		fmt.Appendf(nil, "{tiers: [Stalls], sections: [{names: 1-%d, tier: Stalls, rows: 1-25 x 40}]}", sections)).
-		send("seating.template", "own").confirm()
-	timed := func(what string, step func()) {
-		began := time.Now()
-		step()
-		t.Logf("%s: %v", what, time.Since(began).Round(time.Millisecond))
-	}
-	var f *form
-	timed("placing the stage, with its review", func() { b.form(hamlet+"/edit/seats").send("stage.side", "middle").confirm() })
-	timed("opening the map", func() { f = b.form(hamlet + "/edit/seats") })
-	if shown := strings.Count(f.text, `name="seat"`); shown > 5000 {
-		t.Errorf("the page has %d seats", shown)
-	}
-	timed("marking a section", func() { f.send("seats.action", "restricted", "section", "11").saved() })
-	e := b.named("hamlet")
-	if !e.Layout.HasRestrictedView(11_999) || e.Layout.HasRestrictedView(10_999) || e.Total.Capacity() != 1000*sections {
-		t.Errorf("of %d seats, want exactly the twelfth section to have a restricted view", e.Total.Capacity())
-	}
-}
-
-func TestNoChangeOfSeatsMovesThem(t *testing.T) {
-	b := newHamlet(t)
-	b.form(hamlet+"/edit/seats").send("stage.side", "top").confirm()
-	positions := func() (all []eventspec.Points) {
-		for _, row := range b.named("hamlet").Spec.Sections[0].Rows {
-			all = append(all, row.Points)
-		}
-		return all
-	}
-	want := positions()
-	for _, marked := range [][]string{{"seat", "30"}, {"section", "0"}} {
-		for _, action := range []string{"tier:Balcony", "restricted", "ordinary"} {
-			b.form(hamlet+"/edit/seats").set(marked...).send("seats.action", action).saved()
-			if got := positions(); !reflect.DeepEqual(got, want) {
-				t.Fatalf("after %s for %v, the seats are at %v, want %v", action, marked, got, want)
-			}
-		}
 	}
 }

@@ -99,7 +99,7 @@ var plainFields = strings.Fields(`Amount Percent PerTicket
 	Starts State Subject TaxPercent TaxPercentAddOns TaxPercentFees Terms TermsURL Text Tickets Tier TimeZone Title To
 	Topics Type URL Until WebhookSecrets Welcome DiscountPercent Promo ValidFor Note TicketName Entry
 	Source Columns Statuses Products Entrance Amounts Voucher Vouchers RemoveVouchers
-	AtProvider CheckIns Encoding Import OtherDates Quantities Holder`)
+	AtProvider CheckIns Encoding Version Import OtherDates Quantities Holder`)
 
 // requiredFields has values without which a request would be refused before its names are looked up. Its keys are like
 // those of namingFields.

@@ -134,6 +134,13 @@ func readSections(spec *eventspec.Spec, layout *eventspec.Layout) []Section {
 	return sections
 }
 
+// Outline returns the polygon around rows that all have positions.
+func Outline(rows []eventspec.Row) []image.Point {
+	s := Section{Rows: convert(rows, func(row eventspec.Row) Row { return Row{Row: row} })}
+	s.completeRows()
+	return s.Outline
+}
+
 // completeRows takes over the positions that the event has. Rows without positions go behind the last that has them.
 func (s *Section) completeRows() {
 	var known [][]vector
@@ -230,7 +237,8 @@ func (p *Plan) measure() {
 }
 
 // stageNames are the texts by which plans name what the audience looks at.
-var stageNames = []string{"stage", "bühne", "screen", "leinwand", "field", "pitch", "court", "spielfeld", "ring"}
+var stageNames = []string{"stage", "bühne", "screen", "leinwand", "field", "pitch", "court", "spielfeld", "ring",
+	"rink", "icerink", "ice", "eisfläche"}
 
 // IsStage reports whether the text of a shape names what the audience looks at. Plans also space out the letters.
 func IsStage(text string) bool {

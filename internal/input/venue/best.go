@@ -75,7 +75,7 @@ func outOfOrder(spec *eventspec.Spec) string {
 		own := front{section.Name, distance(boxOf(spec.Shapes[at].Points), section.Rows[0].Points)}
 		if before := furthest[tier]; before.distance > 2*own.distance+marginTenths {
 			return fmt.Sprintf("best available sells section %q before %q, which is much nearer the stage: "+
-				"place the stage on the seat map to sort them", before.section, own.section)
+				"tick “Nearest to the stage” in the plan editor to sort them", before.section, own.section)
 		} else if own.distance > before.distance {
 			furthest[tier] = own
 		}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -44,12 +43,7 @@ type editor struct {
 	Groups      []organizer.CodeGroup
 	NewCodes    *newCodes
 
-	Order    *bestOrder
-	Sections []sectionChoice
-
-	done      string           // what the step has done, if that is more than saving
 	surprises []string         // in an uploaded plan
-	built     *eventspec.Spec  // the event with the stage that the form asks for; nil if it stays
 	dates     []eventspec.Date // of the stored file
 	version   uint32           // of the event or show that the form was filled from
 }
@@ -124,6 +118,9 @@ func (d *Dashboard) editStep(req *request) error {
 	case eventform.Prices:
 		readAhead(req, organizer.ListPaymentAccounts, organizer.None{})
 	case eventform.Seats:
+		if req.Method == http.MethodPost && req.PostFormValue("action") != "save" {
+			return req.answerPlanRequest(nil)
+		}
 		readAhead(req, pagedata.Seats, req.eventRef())
 	}
 	stored, err := pagedata.File.Call(req.Context(), req.caller(), req.eventRef())
@@ -144,17 +141,18 @@ func (d *Dashboard) editStep(req *request) error {
 		err = cmp.Or(req.setSavedVenues(form, req.User.Organization), req.setTeam(form))
 	} else if form.Step == eventform.Allocations && !req.IsDraft() {
 		form.TickOnlyOpened()
-	} else if form.Step == eventform.Seats {
-		form.OrderIsFixed, err = req.saleHasBegun(form)
 	}
 	if err != nil {
 		return err
 	}
 	form.OneOfSeveralFiles = req.IsShow() && len(stored.Dates) == 0
 	page := &editor{Form: form, version: stored.Version, dates: stored.Dates}
+	if form.Step == eventform.Seats {
+		return page.editSeats(req)
+	}
 	if req.Method == http.MethodPost {
 		if saved := page.submit(req); saved {
-			return req.redirectWithSuccess("/edit/"+nextStep(req, form.Step), cmp.Or(page.done, "Saved: "+form.Step.Title+"."))
+			return req.redirectWithSuccess("/edit/"+nextStep(req, form.Step), "Saved: "+form.Step.Title+".")
 		}
 	}
 	switch form.Step {
@@ -162,8 +160,6 @@ func (d *Dashboard) editStep(req *request) error {
 		if err := req.draw(form.Spec(), func() { page.SeatingPlan = previewSeatingPlan(form.Spec()) }); err != nil {
 			return err
 		}
-	case eventform.Seats:
-		err = page.drawSeats(req)
 	case eventform.Prices:
 		form.Accounts, err = req.paymentAccounts(req.User.Organization)
 	case eventform.Allocations:
@@ -217,8 +213,6 @@ func nextStep(req *request, saved *eventform.Step) string {
 	switch at := slices.Index(eventform.Steps, saved); {
 	case saved == eventform.ReplaceSeatingPlan:
 		return eventform.SeatingPlan.Path
-	case saved == eventform.Seats && req.PostFormValue("part") != "":
-		return saved.Path + "?part=" + url.QueryEscape(req.PostFormValue("part"))
 	case at < 0 || !req.IsDraft() || req.PostFormValue("stay") != "":
 		return saved.Path
 	case at+1 < len(eventform.Steps):
@@ -233,9 +227,6 @@ func (e *editor) submit(req *request) (saved bool) {
 		e.readUploads(req)
 	}
 	e.read(req)
-	if e.Step == eventform.Seats && e.Blocks() {
-		return !e.Failed() && e.block(req)
-	}
 	if list := req.PostFormValue("add"); list != "" {
 		e.Add(list)
 		return false
@@ -248,6 +239,11 @@ func (e *editor) submit(req *request) (saved bool) {
 			e.FailAt(req.objection(err))
 		}
 	}
+	return e.save(req)
+}
+
+// save applies a form that has been read, and reports whether it has done so. Otherwise the form has mistakes, or needs a review.
+func (e *editor) save(req *request) (saved bool) {
 	file, ok := req.build(e.Form)
 	if !ok {
 		return false
@@ -259,9 +255,6 @@ func (e *editor) submit(req *request) (saved bool) {
 			return false
 		}
 		e.surprises = slices.Compact(slices.Sorted(slices.Values(append(e.surprises, eventfile.Surprises(changed)...))))
-	}
-	if e.MovesStage() {
-		e.built = e.changedSeats(&file)
 	}
 	file.SkipDefaults = eventfile.AllDefaults() // what was emptied in the form stays empty
 	if err := req.loadDates(); err != nil {
@@ -278,7 +271,7 @@ func (e *editor) submit(req *request) (saved bool) {
 	req.forgetOutdatedNames(&file)
 	file.NameNewDates(taken) // the form has the name of every date that exists
 	var err error
-	needsReview := e.Step == eventform.ReplaceSeatingPlan || e.MovesStage() || e.PicksVenue() || len(e.Notes) > 0
+	needsReview := e.Step == eventform.ReplaceSeatingPlan || e.PicksVenue() || len(e.Notes) > 0
 	e.Review, err = req.apply(file, e.version, needsReview)
 	if err != nil {
 		e.FailAt(req.objection(err))
@@ -306,14 +299,11 @@ func (req *request) forgetOutdatedNames(file *eventfile.File) {
 	}
 }
 
-// read reads a submitted form, with the seats and sections that are marked on its map.
+// read reads a submitted form, with the seats that are marked on its map.
 func (e *editor) read(req *request) {
 	var err error
 	if e.Marked, err = req.markedSeats(e.Spec().FreshLayout()); err != nil {
 		e.Fail("", req.explain(err).Message)
-	}
-	if e.Step == eventform.Seats {
-		e.MarkSections(req.PostForm["section"])
 	}
 	e.Read(req.PostForm)
 }

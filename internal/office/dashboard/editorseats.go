@@ -1,7 +1,9 @@
 package dashboard
 
 import (
+	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -14,120 +16,104 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/office/planeditor"
+	"github.com/holdfast-db/holdfast/internal/protocol/organization"
 )
 
-// This file draws the editor's seat map and the order of the best seats, and blocks the seats that are marked.
+// This file opens and saves the seating plan of an event in the editor, with the seats that its dates have blocked.
 
-// sectionChoice is a box that marks a whole section.
-type sectionChoice struct {
-	Index  int
-	Name   string
-	Marked bool
-}
-
-// drawSeats draws the seats as they are stored. req.Event is nil for the plan of a saved venue.
-func (e *editor) drawSeats(req *request) (err error) {
-	spec := e.Spec()
-	layout := spec.FreshLayout()
-	blocked, err := req.seatsThatAre(req.Event, holdfast.Blocked)
-	if err != nil {
-		return err
-	}
-	used := spec.UsedTiers()
-	for i, t := range spec.Tiers {
-		if !t.AddOn && used.Has(holdfast.TierIndex(i)) {
-			e.Legend = append(e.Legend, legendEntry{classOf(i), t.Name})
-		}
-	}
-	e.Legend = append(e.Legend, legendEntry{"heat0 wheelchair", "Wheelchair space"}, legendEntry{"heat0 companion", "Companion seat"},
-		legendEntry{"heat0 restricted", "Restricted view"})
-	if req.Event != nil {
-		e.Legend = append(e.Legend, legendEntry{"heat0 blocked", "Blocked"})
-	}
-	for i := range spec.Sections {
-		if !spec.Sections[i].General() {
-			e.Sections = append(e.Sections, sectionChoice{i, spec.Sections[i].Name, slices.Contains(req.PostForm["section"], fmt.Sprint(i))})
-		}
-	}
-	e.Map, err = req.newSeatMap(spec, layout, func(seat holdfast.SeatIndex) seatLook {
-		at, _ := layout.SeatLocation(seat)
-		name, _ := layout.SeatName(seat)
-		tier := spec.TierAt(at)
-		look := seatLook{Class: classOf(int(tier)), Note: spec.Tiers[tier].Name}
-		_, look.Marked = slices.BinarySearch(e.Marked, seat)
-		add := func(applies bool, class, note string) {
-			if applies {
-				look.Class += " " + class
-				look.Note += ", " + note
+// editSeats serves the step Seats.
+func (e *editor) editSeats(req *request) (err error) {
+	start := planStart{Version: organization.NewSavedPlan("", e.Spec()).Version()}
+	if req.Method == http.MethodPost {
+		return req.answerPlanRequest(func(d *planeditor.Drawing, plan *eventspec.Spec) (planAnswer, error) {
+			if req.PostFormValue("version") != start.Version {
+				return planAnswer{}, errPlanChanged
 			}
-		}
-		add(spec.AccessAt(at) == eventspec.WheelchairSpace, "wheelchair", "wheelchair space")
-		add(spec.AccessAt(at) == eventspec.CompanionSeat, "companion", "companion seat")
-		add(spec.RestrictedViewAt(at), "restricted", "restricted view")
-		add(blocked[name], "blocked", "blocked")
-		return look
-	})
+			return e.saveDrawing(req, d, plan)
+		})
+	}
+	if start.OrderIsFixed, err = req.saleHasBegun(e.Form); err != nil {
+		return err
+	}
+	if start.Drawing, err = req.openDrawing(e.Spec()); err != nil {
+		return err
+	}
+	start.FixedTiers = len(start.Drawing.Tiers)
+	start.Drawing.ByStage = start.Drawing.ByStage && !start.OrderIsFixed
+	states, err := req.statesByName(req.Event)
 	if err != nil {
 		return err
 	}
-	ordered := spec
-	switch {
-	case e.built != nil:
-		ordered = e.built
-	case req.Event != nil && e.OrderIsFixed: // the shard keeps the order that the sale began with
-		ordered = new(req.Event.Spec.WithoutRemoved())
-	}
-	return req.draw(ordered, func() { e.Order = previewOrder(ordered) })
+	start.Drawing.EachSeat(func(name eventspec.SeatName, marks *planeditor.Marks) {
+		if state := states[name]; state == holdfast.Blocked {
+			*marks |= planeditor.Blocked
+		} else if isTaken(state) {
+			*marks |= planeditor.Taken
+		}
+	})
+	return req.render("planeditor", &planPage{editor: e, Title: eventinfo.Title(&req.Event.Spec), Back: req.Base() + "/edit/seating", Start: start})
 }
 
-// seatsThatAre returns the names of the seats of a date, which may be nil, that are in one of some states.
-func (req *request) seatsThatAre(date *view.Event, wanted ...holdfast.SeatState) (map[eventspec.SeatName]bool, error) {
-	names := map[eventspec.SeatName]bool{}
-	if date == nil {
-		return names, nil
+// saveDrawing saves a plan for the chosen dates, or asks for a review. Then it blocks and unblocks seats.
+func (e *editor) saveDrawing(req *request, d *planeditor.Drawing, plan *eventspec.Spec) (planAnswer, error) {
+	var block, unblock []eventspec.SeatName
+	d.EachSeat(func(name eventspec.SeatName, marks *planeditor.Marks) {
+		if *marks&planeditor.BlockChanged != 0 && *marks&planeditor.Blocked != 0 {
+			block = append(block, name)
+		} else if *marks&planeditor.BlockChanged != 0 {
+			unblock = append(unblock, name)
+		}
+	})
+	e.Read(req.PostForm)
+	if err := e.checkBlocks(req, block, unblock); err != nil {
+		return planAnswer{}, err
 	}
+	if organization.NewSavedPlan("", plan).Version() != req.PostFormValue("version") {
+		e.Drawn = &eventform.DrawnPlan{Spec: plan, Renamed: d.Renamed()}
+		if !e.save(req) {
+			return e.reviewOrMistakes(req)
+		}
+	}
+	done, err := e.changeBlocks(req, block, unblock)
+	n := notice{Text: "The seating plan is saved." + done}
+	if err != nil {
+		n = notice{Failed: true, Text: "The seating plan is saved, but its blocked seats may not be: check them. " + sentence(req.explain(err))}
+	}
+	req.setNotice(n)
+	return planAnswer{Location: req.Base() + "/edit/seats"}, nil
+}
+
+// reviewOrMistakes returns why a drawing is not saved yet.
+func (e *editor) reviewOrMistakes(req *request) (planAnswer, error) {
+	if e.Review == nil {
+		var texts []string
+		for _, mistake := range e.Mistakes() {
+			texts = append(texts, strings.TrimPrefix(mistake.Label+": "+mistake.Text, ": "))
+		}
+		return planAnswer{}, errDrawing(errors.New(strings.Join(texts, ". ")))
+	}
+	var html strings.Builder
+	req.Data = e
+	err := req.d.pages["planeditor"].ExecuteTemplate(&html, "review", req)
+	return planAnswer{Review: html.String()}, err
+}
+
+// statesByName returns the state of each seat of a date that is not available.
+func (req *request) statesByName(date *view.Event) (map[eventspec.SeatName]holdfast.SeatState, error) {
+	byName := map[eventspec.SeatName]holdfast.SeatState{}
 	states, err := pagedata.Seats.Call(req.Context(), req.caller(), organizer.EventRef{Event: date.Name})
 	for seat, state := range states {
-		if slices.Contains(wanted, state) {
+		if state != holdfast.Available {
 			name, _ := date.Layout.SeatName(holdfast.SeatIndex(seat))
-			names[name] = true
+			byName[name] = state
 		}
 	}
-	return names, err
+	return byName, err
 }
 
-// bestOrder shows in which order buyers get seats when they ask for the best available.
-type bestOrder struct {
-	*drawing
-	Legend   []legendEntry
-	Sections string // the first sections, each with its first row
-}
-
-// previewOrder colours the seats in five equal bands, in the order of the description.
-func previewOrder(spec *eventspec.Spec) *bestOrder {
-	const (
-		firstBand = 5 // style.css has a scale for the classes heat5 to heat9
-		bands     = 5
-		namedMax  = 6
-	)
-	s := view.Sales{Event: view.Event{Spec: *spec, Layout: spec.FreshLayout()}, Seats: make([]view.Heat, spec.Units())}
-	var seats []holdfast.SeatIndex
-	var named []string
-	for r := range s.Event.Layout.Ranges() {
-		section := &spec.Sections[r.At.Section]
-		if section.General() {
-			continue
-		}
-		seats = r.AppendTo(seats)
-		if r.At.Row == 0 && len(named) < namedMax {
-			named = append(named, section.Name+" from "+section.Rows[0].Label)
-		}
-	}
-	for i, seat := range seats {
-		s.Seats[seat] = view.Heat(firstBand + i*bands/len(seats))
-	}
-	return &bestOrder{drawing: renderSeatingPlan(&s), Sections: strings.Join(named, ", then "),
-		Legend: []legendEntry{{"heat5", "Sold first"}, {"heat7", "Later"}, {"heat9", "Last"}}}
+func isTaken(state holdfast.SeatState) bool {
+	return state == holdfast.Held || state == holdfast.Paying || state == holdfast.Sold
 }
 
 // saleHasBegun reports whether a date with the form's seating plan has been on sale, or has a waiting room that is open.
@@ -140,54 +126,75 @@ func (req *request) saleHasBegun(form *eventform.Form) (bool, error) {
 	}), err
 }
 
-// block blocks or unblocks the marked seats on each chosen date, and reports whether it has done so on all.
-func (e *editor) block(req *request) bool {
-	const seatsMax = 10_000
-	if len(e.Marked) > seatsMax {
-		e.Fail("", fmt.Sprintf("select at most %s seats at a time, or keep them back in an allocation", count(seatsMax)))
-		return false
-	}
-	op := organizer.BlockSeats
-	verb := "Blocked"
-	if e.Typed(eventform.ActionKey) == eventform.Unblock {
-		op = organizer.UnblockSeats
-		verb = "No longer blocked"
-	}
-	layout := e.Spec().FreshLayout()
-	var names, done []string
-	for _, seat := range e.Marked {
-		name, _ := layout.SeatName(seat)
-		names = append(names, name.String())
-	}
+// chosenDates returns the dates that the form changes, after req.loadDates.
+func (e *editor) chosenDates(req *request) []*request {
 	chosen := e.ChosenDates()
-	if chosen == nil {
+	if len(e.dates) == 0 {
 		chosen = []string{req.Event.Name}
 	}
-	dates := slices.DeleteFunc(slices.Clone(req.Dates), func(date *request) bool { return !slices.Contains(chosen, date.Event.Name) })
-	if op == organizer.BlockSeats && !e.canBlockOn(req, dates, layout) {
-		return false
+	return slices.DeleteFunc(slices.Clone(req.Dates), func(date *request) bool { return !slices.Contains(chosen, date.Event.Name) })
+}
+
+// checkBlocks refuses to block seats that buyers have on any chosen date, because each date takes a command of its own.
+func (e *editor) checkBlocks(req *request, block, unblock []eventspec.SeatName) error {
+	const seatsMax = 10_000
+	if err := req.loadDates(); err != nil {
+		return err
+	}
+	dates := e.chosenDates(req)
+	switch {
+	case len(dates) == 0:
+		return errDrawing(errors.New("tick at least one date"))
+	case len(block)+len(unblock) > seatsMax:
+		return errDrawing(fmt.Errorf("block at most %s seats at a time, or keep them back in an allocation", count(seatsMax)))
+	case len(block) == 0:
+		return nil
 	}
 	for _, date := range dates {
-		label := eventinfo.DateLabel(&date.Event.Spec, locale.English)
-		for some := range slices.Chunk(names, seatsPerCall(op.Row, names)) {
-			request := organizer.SeatsRequest{EventAction: organizer.EventAction{Event: date.Event.Name}, Seats: some}
-			if _, err := op.Call(req.Context(), req.caller(), request); err != nil {
-				e.Fail("", fmt.Sprintf("%s: %s. Other seats or dates may have changed: check the map", label, req.explain(err).Message))
-				return false
+		states, err := req.statesByName(date.Event)
+		if err != nil {
+			return err
+		}
+		if at := slices.IndexFunc(block, func(name eventspec.SeatName) bool { return isTaken(states[name]) }); at >= 0 {
+			return errDrawing(fmt.Errorf("%s cannot be blocked: it is held or sold on %s",
+				block[at], eventinfo.DateLabel(&date.Event.Spec, locale.English)))
+		}
+	}
+	return nil
+}
+
+// changeBlocks blocks and unblocks seats on each chosen date, and returns sentences about that.
+func (e *editor) changeBlocks(req *request, block, unblock []eventspec.SeatName) (done string, _ error) {
+	dates := e.chosenDates(req)
+	for i, seats := range [][]eventspec.SeatName{block, unblock} {
+		if len(seats) == 0 {
+			continue
+		}
+		op := organizer.BlockSeats
+		verb := "Blocked"
+		if i == 1 {
+			op = organizer.UnblockSeats
+			verb = "No longer blocked"
+		}
+		var names []string
+		for _, seat := range seats {
+			names = append(names, seat.String())
+		}
+		for _, date := range dates {
+			for some := range slices.Chunk(names, seatsPerCall(op.Row, names)) {
+				request := organizer.SeatsRequest{EventAction: organizer.EventAction{Event: date.Event.Name}, Seats: some}
+				if _, err := op.Call(req.Context(), req.caller(), request); err != nil {
+					return "", err
+				}
 			}
 		}
-		done = append(done, label)
-	}
-	const namedMax = 4 // the notice travels in a cookie
-	if len(done) > namedMax {
-		more := fmt.Sprint(len(done)-namedMax, " more dates")
-		if len(done) == namedMax+1 {
-			more = "1 more date"
+		done += fmt.Sprintf(" %s: %s", verb, seatCount(len(names)))
+		if len(dates) > 1 {
+			done += fmt.Sprintf(" on %d dates", len(dates))
 		}
-		done = append(done[:namedMax], more)
+		done += "."
 	}
-	e.done = fmt.Sprintf("%s: %s on %s.", verb, seatCount(len(names)), strings.Join(done, "; "))
-	return true
+	return done, nil
 }
 
 // seatsPerCall returns how many of the seats' names to send in one request, whose size is limited.
@@ -198,24 +205,6 @@ func seatsPerCall(row *organizer.Row, names []string) int {
 		seats = min(seats, int(operation.BodyBytesMax(row))/(bytesPerByte*len(name)+len(`"",`)))
 	}
 	return seats
-}
-
-// canBlockOn reports whether buyers have none of the marked seats on any of the dates. Each date takes a command of its own.
-func (e *editor) canBlockOn(req *request, dates []*request, layout *eventspec.Layout) bool {
-	for _, date := range dates {
-		taken, err := req.seatsThatAre(date.Event, holdfast.Held, holdfast.Paying, holdfast.Sold)
-		if err != nil {
-			e.Fail("", messageOf(err))
-			return false
-		}
-		for _, seat := range e.Marked {
-			if name, _ := layout.SeatName(seat); taken[name] {
-				e.Fail("", fmt.Sprintf("%s is held or sold on %s", layout.Label(seat), eventinfo.DateLabel(&date.Event.Spec, locale.English)))
-				return false
-			}
-		}
-	}
-	return true
 }
 
 func seatCount(n int) string {

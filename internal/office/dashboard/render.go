@@ -114,6 +114,12 @@ func (d *Dashboard) shopStatic(req *request) error { return req.sendStatic(page.
 
 func (req *request) sendStatic(from embed.FS) error {
 	name := "static/" + req.PathValue("file")
+	if compressed, err := from.ReadFile(name + ".gz"); err == nil { // a library
+		req.w.Header().Set("Content-Type", "text/javascript; charset=utf-8")
+		req.w.Header().Set("Content-Encoding", "gzip")
+		_, _ = req.w.Write(compressed) // fails only if the browser has disconnected
+		return nil
+	}
 	content, err := from.ReadFile(name)
 	if err != nil {
 		req.w.WriteHeader(http.StatusNotFound)

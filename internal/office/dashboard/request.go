@@ -177,6 +177,13 @@ func (req *request) refusal(err error) notice {
 func (req *request) redirect(path string, n notice) error { return req.redirectTo(req.Base()+path, n) }
 
 func (req *request) redirectTo(address string, n notice) error {
+	req.setNotice(n)
+	http.Redirect(req.w, req.Request, address, http.StatusSeeOther)
+	return nil
+}
+
+// setNotice lets the next page show a notice.
+func (req *request) setNotice(n notice) {
 	// An error may quote long user input, and the notice must fit in a 4 KiB cookie. Its end says what was changed.
 	const textBytesMax = 400
 	if len(n.Text) > textBytesMax {
@@ -184,8 +191,6 @@ func (req *request) redirectTo(address string, n notice) error {
 	}
 	body, _ := json.Marshal(n) // marshalling a string and a bool cannot fail
 	req.setCookie(cookieNotice, req.d.sign(hashdomain.DashboardNotice, body), time.Minute)
-	http.Redirect(req.w, req.Request, address, http.StatusSeeOther)
-	return nil
 }
 
 // explain returns the user-facing form of an error, and logs the error if it indicates a bug.

@@ -26,7 +26,7 @@ func planOf(sections, rows int, seats uint16) *eventspec.Spec {
 
 func TestALargePlanShowsEverySecondSeatOfEverySecondRow(t *testing.T) {
 	for rows, want := range map[int]int{dotsMax / 100: dotsMax, dotsMax/100 + 1: dotsMax/4 + 50} {
-		if got := strings.Count(strings.Join(previewOrder(planOf(1, rows, 100)).Dots(), ""), "h0"); got != want {
+		if got := strings.Count(strings.Join(previewSeatingPlan(planOf(1, rows, 100)).Dots(), ""), "h0"); got != want {
 			t.Errorf("%d rows of 100 seats have %d dots, want %d", rows, got, want)
 		}
 	}

@@ -23,7 +23,6 @@ type seatMap struct {
 	Parts []string
 	Part  int
 	Date  string // if set, the links also set the query parameter "date"
-	Query string // if set, the links begin with this URL, which has a query
 }
 
 type mapRow struct {

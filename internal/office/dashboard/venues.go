@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"cmp"
+	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -10,12 +11,14 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/venue"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/office/planeditor"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/organization"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 // This file has the pages of an organization's saved venues, and offers those venues to the editor.
@@ -126,78 +129,58 @@ func (p *venuesPage) freeSlug(in *organizer.VenueDetails) string {
 	return slug
 }
 
-// planPage is the data of the page that adds or edits a saved seating plan.
-type planPage struct {
-	*editor
-	Venue    organizer.Venue
-	PlanName string
-}
-
-// savedPlanPage edits a saved plan on the seat map. Without the name of one, it adds a plan from a template or a file.
-func (d *Dashboard) savedPlanPage(req *request) (err error) {
-	page := &planPage{PlanName: req.URL.Query().Get("plan")}
-	page.Venue, err = organizer.GetVenue.Call(req.Context(), req.caller(), organizer.VenueRef{Venue: req.FormValue("venue")})
+// savedPlanPage is the editor for a plan of a saved venue. Without the name of one, it adds a plan.
+func (d *Dashboard) savedPlanPage(req *request) error {
+	if req.Method == http.MethodPost {
+		return req.answerPlanRequest(req.savePlanOfVenue)
+	}
+	v, err := organizer.GetVenue.Call(req.Context(), req.caller(), organizer.VenueRef{Venue: req.FormValue("venue")})
 	if err != nil {
 		return err
 	}
-	step := eventform.ReplaceSeatingPlan
-	seats := organization.SavedPlan{Tiers: []string{"Standard"},
-		Sections: []eventspec.Section{{Name: "Standard", Tier: eventspec.TierOf(0), Capacity: 1}}}
+	page := &planPage{Title: v.Name, Back: req.Settings(venuesPath, "venue", v.Slug), PlanName: req.FormValue("plan"),
+		Start: planStart{Drawing: planeditor.Blank(), Version: organization.NoPlanVersion}}
 	if page.PlanName != "" {
-		plan, err := req.savedPlan(page.Venue.Slug, page.PlanName)
+		plan, err := req.savedPlan(v.Slug, page.PlanName)
 		if err != nil {
 			return err
 		}
-		step = eventform.Seats
-		seats = organization.NewSavedPlan(page.PlanName, &plan.Spec)
-	}
-	form, err := eventform.New(step, eventfile.File{Spec: seats.Spec()}, "")
-	if err != nil {
-		return err
-	}
-	form.IsSavedPlan = true
-	page.editor = &editor{Form: form}
-	if req.Method == http.MethodPost {
-		if text := page.save(req); text != "" {
-			return req.saved(text, "venue", page.Venue.Slug, "plan", page.PlanName, "part", req.PostFormValue("part"))
-		}
-	}
-	if step == eventform.Seats {
-		if err := page.drawSeats(req); err != nil {
+		page.Start.Version = organization.NewSavedPlan("", &plan.Spec).Version()
+		if page.Start.Drawing, err = req.openDrawing(&plan.Spec); err != nil {
 			return err
 		}
-		page.Map.Query = req.Settings(req.URL.Path, "venue", page.Venue.Slug, "plan", page.PlanName)
+	} else if len(v.Plans) == 0 {
+		page.PlanName = "Standard"
 	}
-	return req.renderForm("venueplan", page, form.Failed())
+	return req.render("planeditor", page)
 }
 
-// save stores the plan of a submitted form, and returns a notice. That is empty if the form has a mistake.
-func (p *planPage) save(req *request) (notice string) {
-	if p.Step == eventform.ReplaceSeatingPlan {
-		p.readUploads(req)
-		p.PlanName = strings.TrimSpace(req.PostFormValue("plan_name"))
-		isTaken := slices.ContainsFunc(p.Venue.Plans, func(plan organizer.SeatingPlan) bool { return plan.Name == p.PlanName })
-		if p.PlanName == "" || isTaken {
-			p.Fail("", "give the seating plan a name that no other plan of this venue has")
-		}
+// savePlanOfVenue replaces the plan that the editor has opened. Under another name, it adds a plan.
+func (req *request) savePlanOfVenue(_ *planeditor.Drawing, plan *eventspec.Spec) (planAnswer, error) {
+	slug := req.FormValue("venue")
+	name := strings.TrimSpace(req.PostFormValue("plan_name"))
+	in := organizer.SeatingPlanFile{SeatingPlanRef: planRef(slug, name), Version: req.PostFormValue("version")}
+	isNew := name != req.URL.Query().Get("plan")
+	if isNew || in.Version == "" {
+		in.Version = organization.NoPlanVersion
 	}
-	p.read(req)
-	file, ok := req.build(p.Form)
-	if !ok {
-		return ""
+	errName := errDrawing(errors.New("give the seating plan a name that no other plan of this venue has"))
+	if name == "" {
+		return planAnswer{}, errName
 	}
-	saved := organization.NewSavedPlan(p.PlanName, &file.Spec)
-	text, err := (&eventfile.Plan{Spec: saved.Spec()}).Format()
+	err := req.compute(budget.File, eventfile.DescribeBytes(plan), func() (err error) {
+		in.Data, err = (&eventfile.Plan{Spec: *plan}).Format()
+		return err
+	})
 	if err == nil {
-		err = call(req, organizer.SaveSeatingPlan, organizer.SeatingPlanFile{SeatingPlanRef: planRef(p.Venue.Slug, p.PlanName), Data: text})
+		err = call(req, organizer.SaveSeatingPlan, in)
+	}
+	if isNew && errors.Is(err, holdfast.PlanChanged) {
+		return planAnswer{}, errName
 	}
 	if err != nil {
-		p.Fail("", req.explain(err).Message)
-		return ""
+		return planAnswer{}, err
 	}
-	notice = "The seating plan is saved. Dates that have it already keep their copy."
-	for _, surprise := range p.surprises[:min(len(p.surprises), 4)] { // the notice travels in a cookie
-		notice += " " + eventinfo.Capitalize(surprise) + "."
-	}
-	return notice
+	req.setNotice(notice{Text: "The seating plan is saved. Dates that have it already keep their copy."})
+	return planAnswer{Location: req.Settings(req.URL.Path, "venue", slug, "plan", name)}, nil
 }

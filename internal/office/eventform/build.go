@@ -101,11 +101,6 @@ func (f *Form) parse(written object) (eventfile.File, error) {
 	if err != nil {
 		return file, err
 	}
-	if f.Step.redraw != nil {
-		if file, err = f.redraw(file); err != nil {
-			return file, err
-		}
-	}
 	if f.Step.finish != nil {
 		f.Step.finish(f, &file)
 	}
@@ -125,27 +120,6 @@ func (f *Form) parse(written object) (eventfile.File, error) {
 	checked.Image = file.Image
 	checked.DateImages = file.DateImages
 	return checked, err
-}
-
-// redraw returns a file with the seats that the step makes of its own.
-func (f *Form) redraw(file eventfile.File) (eventfile.File, error) {
-	next := f.Step.redraw(f, &file.Spec)
-	if next == nil {
-		return file, nil
-	}
-	described := file.Describe()
-	seats := next.Plan()
-	seats.Allocations = nil // they have the indexes of the old order; described has them by label
-	plan := eventfile.DescribePlan(&seats, next.Tiers)
-	described.Sections = plan.Sections
-	described.Shapes = plan.Shapes
-	for i := range described.Tiers {
-		described.Tiers[i].Quantity = 0 // the sections have it
-	}
-	if len(next.AccessibleSpans()) == 0 {
-		described.Accessible = nil
-	}
-	return described.Build()
 }
 
 // write returns the stored file with the inputs that were changed, apart from the skipped inputs and rows.

@@ -28,16 +28,13 @@ type Form struct {
 	Taken         func(string) bool // reports whether an event has this name; may be nil
 	Image         []byte            // a new image, or nil
 	Plan          []byte            // a seating plan from venue.Convert, or nil
-	// OrderIsFixed is true if a sale has begun, so that the stage can no longer change which seats are best.
-	OrderIsFixed bool
-	// IsSavedPlan is true if the form edits the plan of a saved venue, which has neither prices nor blocked seats.
-	IsSavedPlan bool
+	Drawn         *DrawnPlan        // what the step Seats saves, or nil
 	// Notes are what Build wants the organizer to know before its file is applied.
 	Notes []string
 	// OneOfSeveralFiles is true if the event has other dates that this file does not describe. It then gets none.
 	OneOfSeveralFiles bool
-	// Marked are the seats that the step Seats changes, or that the step Allocations gives to the allocation whose row has the
-	// id Target, or to public sale if that is empty. Their indexes are those of Spec: see eventspec.Spec.FreshLayout.
+	// Marked are the seats that the step Allocations gives to the allocation whose row has the id Target, or to public sale if
+	// that is empty. Their indexes are those of Spec: see eventspec.Spec.FreshLayout.
 	Marked []holdfast.SeatIndex
 	Target string
 
@@ -250,7 +247,7 @@ func (f *Form) Read(posted url.Values) {
 			}
 		}
 	}
-	if f.Step == Allocations || f.Step == Seats {
+	if f.Step == Allocations {
 		f.readTarget(posted)
 	}
 }

@@ -5,31 +5,24 @@ package eventform_test
 import (
 	"maps"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
-	"github.com/holdfast-db/holdfast/internal/testkit/soak"
-	"github.com/holdfast-db/holdfast/internal/testkit/swarm"
+	"github.com/holdfast-db/holdfast/internal/office/planeditor"
 )
 
 // fillIn types into all inputs of a form without lists, by label, and submits it.
 func fillIn(t rapid.TB, form *eventform.Form, typed map[string]string) {
 	p := &page{TB: t}
 	p.show(form)
-	if form.Step == eventform.Seats {
-		p.posted.Set("seating", form.SeatingPlanDigest())
-	}
 	for _, card := range p.cards {
 		for _, in := range card.Rows[0].Inputs {
 			text, isKnown := typed[in.Label]
-			if !isKnown && !strings.HasPrefix(in.Name, "standing.") { // TestAStandingHoldGetsOnlyAvailableTickets adds an area
+			if !isKnown {
 				t.Fatalf("%s has the control %q: give it a value", form.Step.Title, in.Label)
 			}
 			p.enter(in, text)
@@ -43,89 +36,39 @@ func (f facts) without(paths *regexp.Regexp) facts {
 	return f
 }
 
-// seatActions has what each option of the seat map makes of a fact about a seat. The dashboard blocks seats itself.
-var seatActions = map[string]struct {
-	fact  string
-	value any
-}{
-	"Wheelchair spaces": {"access", eventspec.WheelchairSpace},
-	"Companion seats":   {"access", eventspec.CompanionSeat},
-	"Neither wheelchair spaces nor companion seats": {"access", eventspec.OrdinarySeat},
-	"Restricted view":            {"restricted view", true},
-	"Clear view":                 {"restricted view", false},
-	"Price category: Gold":       {"tier", "Gold"},
-	"Price category: Silver 2.0": {"tier", "Silver 2.0"},
-	"A new price category":       {"tier", "Bronze"},
-}
-
-// stageSides has the direction from the seats to the stage, for each option that places it.
-var stageSides = map[string][2]int32{"Keep its position": {}, "At the top": {0, -1}, "At the bottom": {0, 1},
-	"On the left": {-1, 0}, "On the right": {1, 0}, "In the middle": {}, "At a point of the drawing": {1, -1}}
-
-func TestRandomEditsOfTheSeatMap(t *testing.T) {
-	swarm.Check(t, soak.Pick(15, 150), 6, func(t *rapid.T) {
-		stored := readEvent(t, "theatre")
-		actions := swarm.Part(t, "actions", slices.Sorted(maps.Keys(seatActions)))
-		sides := swarm.Part(t, "sides", slices.Sorted(maps.Keys(stageSides)))
-		t.Repeat(map[string]func(*rapid.T){"save": func(t *rapid.T) {
-			stored = editSeatMap(t, stored, actions.Draw(t, "action"), sides.Draw(t, "stage"))
-		}})
-	})
-}
-
-func editSeatMap(t *rapid.T, stored eventfile.File, action, side string) eventfile.File {
+// drawnAgain returns an event after its plan has been opened in the editor, changed and saved.
+func drawnAgain(t rapid.TB, stored eventfile.File, edit func(*planeditor.Drawing)) eventfile.File {
 	form, err := eventform.New(eventform.Seats, stored, "")
 	must(t, err)
-	layout := stored.Spec.FreshLayout()
-	want := factsOf(stored.Events())
-	var seats []holdfast.SeatIndex
-	for r := range layout.Ranges() {
-		if !stored.Spec.Sections[r.At.Section].General() {
-			seats = r.AppendTo(seats)
-		}
-	}
-	first := anyBelow(t, len(seats))
-	form.Marked = seats[first:min(first+rapid.IntRange(1, 9).Draw(t, "seats"), len(seats))]
-	change := seatActions[action]
-	for _, seat := range form.Marked {
-		want[seatFact(stored.Spec.Name, change.fact, layout.Label(seat))] = change.value
-	}
-	fillIn(t, form, map[string]string{"Change to": action, "Name of the new price category": "Bronze",
-		"Place the stage": side, "Horizontal position": "4000", "Vertical position": "-4000"})
+	drawing, err := planeditor.Open(form.Spec())
+	must(t, err)
+	edit(drawing)
+	plan, err := drawing.Plan()
+	must(t, err)
+	form.Drawn = &eventform.DrawnPlan{Spec: plan, Renamed: drawing.Renamed()}
 	file, isSaved := form.Build()
-	if !isSaved && change.fact == "access" { // such seats have rules about their neighbours and allocations
-		return stored
-	} else if !isSaved {
+	if !isSaved {
 		t.Fatalf("the form has the mistakes %+v", form.Mistakes())
 	}
-	drawn := `\.(Sections|Shapes|Tiers\[\d\]\.Quantity)`
-	if change.fact == "access" {
-		drawn += `|\.Accessible|allocation of`
-	} else if change.fact == "tier" { // a price category comes with its first seat
-		drawn += `|\.Tiers\[3\]`
-	}
-	ignored := regexp.MustCompile(drawn)
-	if differences := factsOf(file.Events()).without(ignored).differences(want.without(ignored)); differences != "" {
-		t.Fatalf("the file has\n%s", differences)
-	}
-	wantStageAt(t, &file.Spec, stageSides[side])
 	return file
 }
 
-func wantStageAt(t *rapid.T, spec *eventspec.Spec, direction [2]int32) {
-	if direction == [2]int32{} {
-		return
-	}
-	at := slices.IndexFunc(spec.Shapes, func(s eventspec.Shape) bool { return s.Text == "Stage" })
-	stage := spec.Shapes[at].Points[0]
-	for _, section := range spec.Sections {
-		for _, row := range section.Rows {
-			for _, seat := range row.Points {
-				if (stage.X-seat.X)*direction[0] < 0 || (stage.Y-seat.Y)*direction[1] < 0 {
-					t.Fatalf("the stage is at %v, want it in the direction %v from the seat at %v",
-						stage, direction, seat)
-				}
-			}
+// Only the positions differ after a move, whatever else the event has.
+func TestTheEditorChangesNothingButThePlan(t *testing.T) {
+	positions := regexp.MustCompile(`\.Shapes|\.Positions|\.Rows`)
+	for _, name := range []string{"bare", "theatre", "festival"} {
+		stored := readEvent(t, name)
+		same := drawnAgain(t, stored, func(*planeditor.Drawing) {})
+		if differences := factsOf(same.Events()).differences(factsOf(stored.Events())); differences != "" {
+			t.Errorf("%s without a change has\n%s", name, differences)
+		}
+		moved := drawnAgain(t, stored, func(d *planeditor.Drawing) {
+			d.ByStage = false
+			d.Items[len(d.Items)-1].Outline[0]++
+		})
+		want := factsOf(stored.Events()).without(positions)
+		if differences := factsOf(moved.Events()).without(positions).differences(want); differences != "" {
+			t.Errorf("%s with a moved shape has\n%s", name, differences)
 		}
 	}
 }

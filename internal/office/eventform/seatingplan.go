@@ -35,6 +35,22 @@ func templateSize(key, label string) field {
 	return field{key: "seating." + key, label: label, kind: number, width: 3, get: always(strconv.Itoa(templateSizes[key][0]))}
 }
 
+// templateOfPlan returns the template with which the form for another plan opens.
+func templateOfPlan(f *Form, entry object) string {
+	if !f.spec.HasSeats() {
+		return "standing"
+	}
+	return template.get(f, entry)
+}
+
+// standingCapacity returns the capacity with which that form opens.
+func standingCapacity(f *Form, _ object) string {
+	if !f.spec.HasSeats() {
+		return strconv.Itoa(f.spec.Capacity())
+	}
+	return strconv.Itoa(templateSizes["capacity"][0])
+}
+
 func (f *Form) size(key string) int {
 	limits := templateSizes[key]
 	n, err := strconv.Atoi(cmp.Or(f.typed["seating."+key], strconv.Itoa(limits[0])))
@@ -184,6 +200,9 @@ func (f *Form) BuildBytes() int64 {
 	uploads := eventfile.ParseBytes(f.Plan) + photo.DecodeBytes(f.Image)
 	if f.spec == nil { // the event is new
 		return uploads
+	}
+	if f.Drawn != nil {
+		uploads += eventfile.DescribeBytes(f.Drawn.Spec)
 	}
 	return uploads + eventfile.DescribeBytes(f.spec)
 }

@@ -26,8 +26,6 @@ type Step struct {
 	edit func(*Form, object)
 	// finish, if set, changes the valid event. The result is checked again.
 	finish func(*Form, *eventfile.File)
-	// redraw, if set, returns other seats for the valid event, or nil. Allocations keep their seats by label.
-	redraw func(*Form, *eventspec.Spec) *eventspec.Spec
 	// ofPlan is true if the step is about one seating plan of a show: see scope.go.
 	ofPlan bool
 	// hasSeasons is true if the step's file has the show's seasons: see seasons.go.
@@ -144,7 +142,7 @@ var SeatingPlan = &Step{Path: "seating", Title: "Seating plan", ofPlan: true, gr
 		list:  "sections",
 		add:   "Add a section",
 		intro: "Ticket types without seats have their quantities under Prices.",
-		refs:  []string{"allocations.*.seats.*.section", "dates.*.allocations.*.seats.*.section"},
+		refs:  sectionRefs,
 		shown: func(f *Form) bool { return len(f.stored.list("sections")) <= sectionsShownMax },
 		fields: []field{
 			name,
@@ -164,9 +162,9 @@ const sectionsShownMax = 200
 var ReplaceSeatingPlan = &Step{Path: "plan", Title: "Seating plan", edit: setSeatingPlan, ofPlan: true, groups: []group{
 	datesOfNewPlan,
 	{title: "Choose a seating plan", fields: []field{
-		{key: template.key, label: template.label, kind: tiles, width: 12, get: template.get,
+		{key: template.key, label: template.label, kind: tiles, width: 12, get: templateOfPlan,
 			options: func(*Form) []Option { return append(slices.Clip(templates), ownPlan) }},
-		templateSize("capacity", "Standing capacity"),
+		{key: "seating.capacity", label: "Standing capacity", kind: number, width: 3, get: standingCapacity},
 		templateSize("rows", "Rows"),
 		templateSize("seats", "Seats per row"),
 		templateSize("balcony", "Balcony rows"),

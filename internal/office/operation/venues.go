@@ -49,13 +49,13 @@ func init() {
 			return organizer.ExportedPlan{}, err
 		}
 		text, err := plan.Format()
-		return organizer.ExportedPlan{File: string(text)}, err
+		return organizer.ExportedPlan{File: string(text), Version: organization.NewSavedPlan("", &plan.Spec).Version()}, err
 	})
 	handleOrganization(organizer.DeleteSeatingPlan, func(c *Call, in *organizer.SeatingPlanRef) (organizer.Venue, error) {
 		if _, err := c.savedPlan(in.Venue, in.Plan); err != nil {
 			return organizer.Venue{}, err
 		}
-		return c.putSeatingPlan(in.Venue, organization.SavedPlan{Name: in.Plan})
+		return c.putSeatingPlan(in.Venue, organization.SavedPlan{Name: in.Plan}, "")
 	})
 }
 
@@ -125,13 +125,14 @@ func saveSeatingPlan(c *Call, in *organizer.SeatingPlanFile) (out organizer.Venu
 	if len(plan.Spec.Sections) == 0 {
 		return out, apierror.Invalid("data", "the plan has no seats; nothing was changed")
 	}
-	out, err = c.putSeatingPlan(in.Venue, organization.NewSavedPlan(in.Plan, &plan.Spec))
+	out, err = c.putSeatingPlan(in.Venue, organization.NewSavedPlan(in.Plan, &plan.Spec), in.Version)
 	out.Warnings = warnings
 	return out, err
 }
 
-func (c *Call) putSeatingPlan(slug string, plan organization.SavedPlan) (organizer.Venue, error) {
-	err := conn.Of(c.Client).SubmitToDirectory(c, &command.PutSeatingPlan{Organization: c.User.Organization, Slug: slug, Plan: plan})
+func (c *Call) putSeatingPlan(slug string, plan organization.SavedPlan, replaces string) (organizer.Venue, error) {
+	err := conn.Of(c.Client).SubmitToDirectory(c,
+		&command.PutSeatingPlan{Organization: c.User.Organization, Slug: slug, Plan: plan, Replaces: replaces})
 	if err != nil {
 		return organizer.Venue{}, err
 	}

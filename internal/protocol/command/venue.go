@@ -40,6 +40,9 @@ type PutSeatingPlan struct {
 	Organization string                 `cbor:"1,keyasint,omitzero"`
 	Slug         string                 `cbor:"2,keyasint,omitzero" audit:"venue"`
 	Plan         organization.SavedPlan `cbor:"3,keyasint"`
+	// Replaces, if set, is the SavedPlan.Version that the sender has changed, or organization.NoPlanVersion. The command is
+	// refused with holdfast.PlanChanged if the venue has another.
+	Replaces string `cbor:"4,keyasint,omitzero"`
 }
 
 var _ = declare[PutSeatingPlan](99, "put_seating_plan", owners, directory|long|audited|needsOwner)
@@ -48,7 +51,7 @@ func (c *PutSeatingPlan) organizationName() string { return c.Organization }
 
 func (c *PutSeatingPlan) Validate() error {
 	err := cmp.Or(validOrganization(c.Organization), validSlug("venue", c.Slug),
-		validLabel("plan", c.Plan.Name, 1, holdfast.LabelMax))
+		validLabel("plan", c.Plan.Name, 1, holdfast.LabelMax), validLabel("version", c.Replaces, 0, holdfast.LabelMax))
 	if err != nil || len(c.Plan.Sections) == 0 {
 		return err
 	}

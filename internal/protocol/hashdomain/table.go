@@ -42,19 +42,20 @@ var (
 
 // Other ids, and fingerprints.
 var (
-	ClusterID         = define("cluster id")
-	MasterKeyID       = define("master key id")
-	BackupRecipient   = define("backup recipient")
-	EmailMessageID    = define("email message id")
-	WebhookMessageID  = define("webhook message id")
-	WalletObjectID    = define("wallet object id")
-	FormAnchor        = define("form anchor")
-	SubmittedForm     = define("submitted form")
-	ReviewedChange    = define("reviewed change")
-	OperationContents = define("operation contents")
-	TicketSet         = define("ticket set")
-	BankEntry         = define("bank entry")
-	BankReference     = define("bank reference")
+	ClusterID          = define("cluster id")
+	MasterKeyID        = define("master key id")
+	BackupRecipient    = define("backup recipient")
+	EmailMessageID     = define("email message id")
+	WebhookMessageID   = define("webhook message id")
+	WalletObjectID     = define("wallet object id")
+	SeatingPlanVersion = define("seating plan version")
+	FormAnchor         = define("form anchor")
+	SubmittedForm      = define("submitted form")
+	ReviewedChange     = define("reviewed change")
+	OperationContents  = define("operation contents")
+	TicketSet          = define("ticket set")
+	BankEntry          = define("bank entry")
+	BankReference      = define("bank reference")
 )
 
 // Keys of tables in a process's memory.

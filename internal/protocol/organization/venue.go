@@ -1,9 +1,12 @@
 package organization
 
 import (
+	"encoding/hex"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/protocol/codec"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // Limits of an organization's saved venues.
@@ -61,6 +64,16 @@ func (p *SavedPlan) withoutSeats() *eventspec.Spec {
 // Validate checks the plan as the seats of an event. The error names the invalid field.
 func (p *SavedPlan) Validate() error {
 	return (&eventspec.SeatingPlan{Sections: p.Sections, Shapes: p.Shapes}).ValidateFor(p.withoutSeats())
+}
+
+// NoPlanVersion is the version of a plan that is not saved.
+const NoPlanVersion = "none"
+
+// Version identifies the seats, shapes and tiers of a plan.
+func (p SavedPlan) Version() string {
+	p.Name = ""
+	sum := hashdomain.SeatingPlanVersion.Sum(codec.Append(nil, &p))
+	return hex.EncodeToString(sum[:12])
 }
 
 // Capacity returns the number of seats and general-admission tickets.

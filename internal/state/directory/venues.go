@@ -56,6 +56,9 @@ func (m *Machine) putSeatingPlan(c *command.PutSeatingPlan) holdfast.Outcome {
 	if !found {
 		return holdfast.VenueUnknown
 	}
+	if c.Replaces != "" && !mayReplace(&r.Venues[at], c) {
+		return holdfast.PlanChanged
+	}
 	r.Venues = slices.Clone(r.Venues)
 	venue := &r.Venues[at]
 	var next []organization.SavedPlan
@@ -74,6 +77,15 @@ func (m *Machine) putSeatingPlan(c *command.PutSeatingPlan) holdfast.Outcome {
 		return holdfast.OrganizationFull
 	}
 	return m.store(r)
+}
+
+// mayReplace reports whether the venue has the plan that the command expects, or already its result.
+func mayReplace(venue *organization.Venue, c *command.PutSeatingPlan) bool {
+	stored := organization.NoPlanVersion
+	if i := venue.PlanIndex(c.Plan.Name); i >= 0 {
+		stored = venue.Plans[i].Version()
+	}
+	return stored == c.Replaces || stored == c.Plan.Version()
 }
 
 // checkVenues verifies one organization's venues, and calls broken for each violated invariant.

@@ -1,16 +1,11 @@
 package browser
 
 import (
-	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
-	"github.com/chromedp/chromedp/kb"
 
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
@@ -21,21 +16,8 @@ func (o *organizerTab) saveVenue(name, city, zone string) {
 	o.open("/dashboard/organization/venues")
 	o.fill("name", name, "city", city, "time_zone", zone)
 	o.press(`[value=save]`, "Add its seating plan")
-	o.press(`a.button[href*="/venues/plan"]`, "new seating plan")
-}
-
-func mapSeat(index int) string { return fmt.Sprintf(`.seatmap [value="%d"]`, index) }
-
-// dragOver drags the mouse from one seat to another.
-func (o *organizerTab) dragOver(first, last int) {
-	o.t.Helper()
-	o.eval("show the map", `void document.querySelector('.seatmap').scrollIntoView({block: 'center'})`)
-	mouse := func(kind input.DispatchMouseEventType, seat int) chromedp.Action[chromedp.Void] {
-		at := eval[[2]float64](o.tab, fmt.Sprintf(
-			"(r => [r.x + r.width / 2, r.y + r.height / 2])(document.querySelector(%q).getBoundingClientRect())", mapSeat(seat)))
-		return chromedp.MouseEvent(kind, at[0], at[1], chromedp.ButtonLeft)
-	}
-	o.do("drag", mouse("mousePressed", first), mouse("mouseMoved", last), mouse("mouseReleased", last))
+	o.press(`a.button[href*="/venues/plan"]`, "Start from a template")
+	planTab{o}.rest()
 }
 
 // With nothing but browsers, an organizer sets up a tour of three venues in two time zones with one ballot, marks seats on
@@ -53,17 +35,17 @@ func TestATourFromItsVenuesToATicket(t *testing.T) {
 	o := &organizerTab{tab: visit(t, s.URL, screen{name: "1280", width: 1280, height: 900})}
 	venueOf(t, s.LiveShop).signIn(o.tab, "olga@example.org")
 
+	p := planTab{o}
 	o.saveVenue("City Hall", "Leeds", "Europe/London")
-	o.press("#continue", "plan is saved")
+	o.click("#plan-empty button")
+	p.push("[data-template=theatre]")
+	p.save()
 	o.saveVenue("Cable Hall", "Helsinki", "Europe/Helsinki")
-	o.fill("seating.rows", "6")
-	o.press("#continue", "plan is saved")
+	p.upload("#plan-upload", "cable.csv", []byte("section,row,seat,tier\nStalls,A,1,Stalls\nStalls,A,2,Stalls\n"))
+	p.save()
 	o.saveVenue("Usher Hall", "Edinburgh", "Europe/London")
-	plan := filepath.Join(t.TempDir(), "usher.yaml")
-	must(t, os.WriteFile(plan, []byte("{tiers: [Stalls], sections: [{name: Stalls, tier: Stalls, rows: A-F x 20}]}"), 0o600))
-	o.click("[value=own]")
-	o.do("choose the plan", chromedp.SetUploadFiles(chromedp.CSS(named("seating.plan")), []string{plan}))
-	o.press("#continue", "plan is saved")
+	p.upload("#plan-upload", "usher.yaml", []byte("{tiers: [Stalls], sections: [{name: Stalls, tier: Stalls, rows: A-F x 20}]}"))
+	p.save()
 	o.open("/dashboard/organization/venues")
 	o.look("tour-1-venues")
 
@@ -83,22 +65,16 @@ func TestATourFromItsVenuesToATicket(t *testing.T) {
 	edinburgh := nameOn(62, "edinburgh")
 
 	o.open("/dashboard/events/" + edinburgh + "/edit/seats")
-	mark := func(action, count string, choose func()) {
-		t.Helper()
-		o.untilText("the map is ready", "#marked", "Click seats")
-		choose()
-		o.untilText("the seats are marked", "#marked", count)
-		o.fill("seats.action", action)
-		o.press("#continue", "Saved")
-	}
-	mark("wheelchair", "1 seat", func() { o.click(mapSeat(0)) })
-	mark("companion", "3 seats", func() { o.dragOver(1, 3) })
-	mark("restricted", "20 seats", func() {
-		o.do("mark the last row", chromedp.Focus(chromedp.CSS(mapSeat(80))), chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent("r"))
-	})
-	o.until("row F has a restricted view", fmt.Sprintf("document.querySelector(%q)", mapSeat(119)+".restricted"))
+	p.rest()
+	p.push("[data-mode=seats]")
+	p.drag(seatOf("Stalls", 0, 0))
+	p.push("[data-mark=wheelchair]")
+	p.drag(seatOf("Stalls", 0, 1), seatOf("Stalls", 0, 3))
+	o.untilText("three seats are selected", "#plan-selected", "3 seats")
+	p.push("[data-mark=companion]")
 	o.look("tour-3-map")
-	o.cardForDocs("editor-seatmap.png", ".seat-editor")
+	p.save()
+	o.press("h1 a", "Edit the plan")
 
 	o.press(`.steps a[href$="/phases"]`, "Add a phase")
 	o.press(`[name=add]`, "Who may buy")

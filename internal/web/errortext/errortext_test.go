@@ -103,7 +103,7 @@ var staffOutcomes = []holdfast.Outcome{
 	holdfast.SearchDeferred, holdfast.DecisionsFull, holdfast.AddresseesFull, holdfast.NotesFull, holdfast.NoteUnknown, holdfast.BuyerStillNeeded,
 	holdfast.UpgradePending, holdfast.EventMigrated, holdfast.EventNotMigratable, holdfast.EventOffloaded,
 	holdfast.EventNotFinished, holdfast.EventConflict, holdfast.EventsFull, holdfast.ImagesFull, holdfast.UsersFull,
-	holdfast.NotAnOwner, holdfast.ProfileChanged, holdfast.InvitationUnknown, holdfast.WebhookUnknown,
+	holdfast.NotAnOwner, holdfast.ProfileChanged, holdfast.InvitationUnknown, holdfast.WebhookUnknown, holdfast.PlanChanged,
 	holdfast.VenueUnknown, holdfast.BankRecordChanged, holdfast.NoDonationToRefund, holdfast.CustomerChanged, holdfast.CustomersFull,
 	holdfast.NameTaken, holdfast.OrganizationFull, holdfast.KeysFull, holdfast.CodesFull, holdfast.AmountMismatch,
 	holdfast.PaymentReused, holdfast.QueueConflict, holdfast.BeaconPending, holdfast.BeaconInvalid,

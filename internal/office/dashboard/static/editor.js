@@ -44,20 +44,3 @@ image?.addEventListener("change", async () => {
   image.parentNode.querySelector("img, canvas")?.remove();
   image.before(canvas);
 });
-
-// A click on the drawing of the best seats places the stage.
-const side = document.querySelector('[name="stage.side"]');
-const drawing = document.querySelector(".best-order .seats");
-const pin = document.createElementNS("http://www.w3.org/2000/svg", "circle");
-if (side) {
-  drawing?.addEventListener("click", ({ clientX, clientY }) => {
-    const { x, y } = new DOMPoint(clientX, clientY).matrixTransform(drawing.getScreenCTM().inverse());
-    side.value = "point";
-    side.form.elements["stage.x"].value = Math.round(x);
-    side.form.elements["stage.y"].value = Math.round(y);
-    const look = { class: "new-stage", cx: x, cy: y, r: drawing.viewBox.baseVal.width / 40 };
-    for (const [name, value] of Object.entries(look)) pin.setAttribute(name, value);
-    drawing.append(pin);
-    unsaved = true;
-  });
-}

@@ -64,16 +64,6 @@ map.onclick = ({ target }) => {
   if (!dragged && target.matches("g text")) toggle(seatsIn(target.parentNode));
 };
 
-// The boxes for whole sections also mark what the map shows of them.
-for (const box of document.querySelectorAll('[name="section"][data-name]')) {
-  box.addEventListener("change", () => mark(seatsIn(...rowsOf(box.dataset.name)), box.checked));
-}
-map.addEventListener("change", () => {
-  for (const box of document.querySelectorAll('[name="section"][data-name]:checked')) {
-    box.checked = seatsIn(...rowsOf(box.dataset.name)).every((seat) => seat.checked);
-  }
-});
-
 const directions = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
 map.onkeydown = (event) => {
   const row = event.target.closest("g"), key = event.ctrlKey || event.metaKey || event.altKey ? "" : event.key.toLowerCase();

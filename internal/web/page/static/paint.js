@@ -8,7 +8,8 @@ const WHEELCHAIR = 'M-1.5-6v5h4.5l2 4.5M-3-2a4 4 0 1 0 5 6', TICK = 'M-4.5 0l3 3
 const COLOURS = ['ground', 'surface', 'text', 'muted', 'border', 'on-tier', 'taken', 'stage', 't0', 't1', 't2', 't3', 't4', 't5', 't6', 't7'];
 
 // endOf returns the place of a row's label, just beyond its first (side 0) or its last seat (side 1).
-export function endOf({ x, y }, { units }, side) {
+export function endOf({ x, y }, { units, table }, side) {
+  if (table) return table;
   const end = units.at(-side), next = units.at(side ? -2 : 1) ?? end;
   const dx = end === next ? 2 * side - 1 : x[end] - x[next], dy = y[end] - y[next], far = 27 / (Math.hypot(dx, dy) || 1);
   return [x[end] + dx * far, y[end] + dy * far];
@@ -131,6 +132,12 @@ export function newPainter(canvas, venue, note) {
   function paintSeats(box) {
     const rows = venue.rowsIn(box), pitch = k * PITCH / dpr, numbers = [];
     c.resetTransform();
+    c.fillStyle = colour.taken;
+    for (const { table: t } of rows) if (t) {
+      c.beginPath();
+      c.arc(t[0] * k + ox, t[1] * k + oy, t[2] * k, 0, 7);
+      c.fill();
+    }
     for (const row of rows) for (let i = 0; i < row.seats; i++) {
       const u = row.units[i], state = venue.states[u];
       if (x[u] < box[0] || x[u] > box[2] || y[u] < box[1] || y[u] > box[3]) continue;
@@ -147,7 +154,7 @@ export function newPainter(canvas, venue, note) {
       if (venue.restricted.has(u)) c.fillRect((x[u] - 4) * k + ox, (y[u] - 6.5) * k + oy, 8 * k, 1.5 * k);
     }
     font(Math.max(Math.min(12 * k, 14 * dpr), Math.min(9 * dpr, 24 * k)));
-    if (pitch >= 6) for (const row of rows) for (const side of [0, 1]) write(row.label, endOf(venue, row, side), 'muted');
+    if (pitch >= 6) for (const row of rows) for (const side of [0, 1]) write(row.label, endOf(venue, row, side), row.table ? 'text' : 'muted');
   }
 
   // paint repaints a rectangle of the canvas, given in device pixels.

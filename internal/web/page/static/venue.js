@@ -29,6 +29,12 @@ export function readVenue(venue) {
         }
       });
       row.box = boxOf(course.map(corner => corner.slice(1)));
+      // A row whose ends meet stands around a table, which has a middle and a radius.
+      const from = (px, py, u) => Math.hypot(x[u] - px, y[u] - py), [u0, u1] = units;
+      if (row.seats > 2 && from(x[u0], y[u0], units.at(-1)) < 1.2 * from(x[u0], y[u0], u1)) {
+        const middle = [x, y].map(axis => units.reduce((sum, u) => sum + axis[u], 0) / row.seats);
+        row.table = [...middle, Math.max(from(...middle, u0) - 13, 0)];
+      }
       for (const i of row.companions || []) access[units[i]] = 1;
       for (const i of row.wheelchairs || []) access[units[i]] = 2;
       for (const i of row.restricted_view || []) restricted.add(units[i]);
