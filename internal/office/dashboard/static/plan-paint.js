@@ -206,7 +206,7 @@ export function paintItem(c, item, look) {
       c.stroke(path);
     }
   }
-  if (figure.box.width * scale > 4 * name.length) paintName(c, item, name, scale);
+  if (figure.box.width * scale > 4 * item.name.length) paintName(c, item, name, scale);
 }
 
 /**
@@ -224,7 +224,7 @@ function paintName(c, item, name, scale) {
   const last = at.length / 2 - 1;
   const middle = middleOf(boxAround(at.slice(2 * Math.floor(last / 2), 2 * Math.ceil(last / 2) + 2)));
   if (!isNear && Math.min(frame.width, frame.height) * scale < 30) { // the name would hide the block
-    write(c, name, { x: frame.middle.x, y: box.y + box.height + 8 / scale }, { ...style, size: 10 / scale });
+    write(c, name, { x: frame.middle.x, y: box.y + box.height + 8 / scale }, { ...style, size: 9 / scale });
     return;
   }
   if (!isNear) {

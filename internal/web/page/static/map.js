@@ -90,7 +90,7 @@ export function newMap(plan, venue, page) {
     let n = 0;
     if (view.scale * PITCH >= 14) for (const row of venue.rowsIn(box)) {
       const [a, b] = [0, 1].map(side => endOf(venue, row, side));
-      if (within(seen, a) || within(seen, b)) continue;
+      if (row.table || within(seen, a) || within(seen, b)) continue;
       const axis = Number(Math.abs(b[1] - a[1]) > Math.abs(b[0] - a[0])), line = [a, ...Array.from(row.units, u => [x[u], y[u]]), b];
       if (a[axis] > b[axis]) line.reverse();
       const first = line.findIndex(p => within(box, p));

@@ -111,6 +111,7 @@ export function newPainter(canvas, venue, note) {
     const [dx, dy] = s.rows.length > 1 ? [px - s.label[0], py - s.label[1]] : [tx - px, ty - py];
     const size = Math.min(Math.max(k * 22, 11 * dpr), 17 * dpr), far = (dx * nx + dy * ny < 0 ? -1 : 1) * (22 + 0.75 * size / k);
     font(size, 700);
+    if (row.table) return [[(s.box[0] + s.box[2]) / 2, s.box[1] - 5 - 0.75 * size / k], 'text', 0];
     return [[px + nx * far, py + ny * far], 'text', turn];
   }
 
@@ -154,7 +155,7 @@ export function newPainter(canvas, venue, note) {
       if (venue.restricted.has(u)) c.fillRect((x[u] - 4) * k + ox, (y[u] - 6.5) * k + oy, 8 * k, 1.5 * k);
     }
     font(Math.max(Math.min(12 * k, 14 * dpr), Math.min(9 * dpr, 24 * k)));
-    if (pitch >= 6) for (const row of rows) for (const side of [0, 1]) write(row.label, endOf(venue, row, side), row.table ? 'text' : 'muted');
+    if (pitch >= 6) for (const row of rows) for (const side of row.table ? [0] : [0, 1]) write(row.label, endOf(venue, row, side), row.table ? 'text' : 'muted');
   }
 
   // paint repaints a rectangle of the canvas, given in device pixels.
