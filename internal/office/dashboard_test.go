@@ -109,6 +109,7 @@ var allowed = map[string]string{
 	"GET /orders/{order}/customer":         "owner box-office support auditor",
 	"POST /orders/{order}/unsubscribe":     "owner box-office support",
 	"GET /holds":                           "owner box-office support viewer auditor",
+	"GET /reports/season":                  "owner box-office support viewer auditor",
 	"GET /reports/statement":               "owner box-office support viewer auditor",
 	"GET /ballot/entrants":                 "owner support",
 	"POST /ballot/entrants":                "owner support",

@@ -261,6 +261,7 @@ func (d *Dashboard) routes() []route {
 		{"GET /events/{event}/reports/{file}", allStaff, d.download},
 		{"GET /events/{event}/reports/statement", figureReaders, d.statementPage},
 		{"POST /events/{event}/reports/statement", owners, d.setDeduction},
+		{"GET /events/{event}" + seasonReportPath, figureReaders, d.seasonReportPage},
 		{"GET /events/{event}/guests", guestReaders, d.guestsPage},
 
 		{"GET /events/{event}/import", owners, d.importPage},

@@ -49,6 +49,7 @@ var eventTabs = []tabGroup{
 	{"Reports", []tab{
 		{"Sales and exports", "/reports", allStaff},
 		{"Settlement statement", "/reports/statement", figureReaders},
+		{"Season report", seasonReportPath, figureReaders},
 		{"Cash report", "/sell/cash-report", organizer.CashReportReaders},
 		{"All dates", "/dates", figureReaders},
 	}},
@@ -85,7 +86,7 @@ func (req *request) eventHas(page tab) bool {
 	switch page.Path {
 	case "/door": // a season has no door of its own
 		return !req.Event.Spec.IsSeason()
-	case "/dates":
+	case "/dates", seasonReportPath:
 		return req.IsShow()
 	case "/ballot":
 		return req.BallotPhases() != nil

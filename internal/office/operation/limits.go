@@ -149,6 +149,8 @@ var expensiveRows = map[*organizer.Row]budget.Kind{
 	organizer.GetCodePool.Row:              budget.Search,
 	organizer.ListTurnstileCodes.Row:       budget.Search,
 	organizer.GetStatement.Row:             budget.Search,
+	organizer.GetSeasonReport.Row:          budget.Search,
+	organizer.ExportSeasonReport.Row:       budget.Search,
 	organizer.ExportStatement.Row:          budget.Search,
 	organizer.SetDeduction.Row:             budget.Search,
 	organizer.ListAllocations.Row:          budget.Search,

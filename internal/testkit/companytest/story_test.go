@@ -179,6 +179,9 @@ func (t *transcript) readTheYear() {
 	for _, event := range []string{t.Everything.Name, show.Event, t.Cancelled.Name, t.Offloaded.Name} {
 		call(t.auditor, organizer.GetStatement, organizer.StatementRequest{EventRef: ref(event)})
 	}
+	season := organizer.SeasonReportRequest{EventRef: show, Compare: t.Offloaded.Name}
+	call(t.auditor, organizer.GetSeasonReport, season)
+	call(t.auditor, organizer.ExportSeasonReport, organizer.SeasonReportExport{SeasonReportRequest: season, Format: "csv"})
 	call(t.club, organizer.SetDeduction, organizer.DeductionRequest{EventRef: ref(t.SoldOut.Name), Name: "Royalties", Percent: "4.2",
 		PerTicket: "0.50"})
 	call(t.club, organizer.ExportStatement, organizer.StatementExport{StatementRequest: organizer.StatementRequest{EventRef: ref(t.SoldOut.Name)},
