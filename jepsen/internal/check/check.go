@@ -42,6 +42,9 @@ func Check(h *history.History) []Violation {
 	if h.Vouchers != nil {
 		return Vouchers(h.Vouchers)
 	}
+	if h.Seasons != nil {
+		return Seasons(h.Seasons)
+	}
 	if len(h.Visits) > 0 {
 		_, violations := ordersAndOwners(h.Final)
 		return slices.Concat(violations, Money(h), QueueFairness(h))

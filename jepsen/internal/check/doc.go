@@ -27,6 +27,8 @@
 //     same reports after every step.
 //   - vouchers: each voucher is charged exactly what orders were paid with it, and no more than its value; nothing stays
 //     reserved; each refund by voucher has one credit of its amount, and each credit one refund.
+//   - seasons: no two buyers have a game's place at once; a basket has all of its orders or none; and in the end each game
+//     has sold exactly the places of its own tickets and its seasons'.
 //   - responsive: while hostile clients attack the frontends, other visitors hold a seat within a second, or within
 //     twice the longest wait outside faults. Attacks shorter than that limit are not judged.
 //     TestHostileClientsDelayNobody always applies the limit of one second.

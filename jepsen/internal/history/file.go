@@ -31,6 +31,7 @@ import (
 //	{"draw": …}           the public record of the draw
 //	{"books": …}          purchases, the till and the reports
 //	{"vouchers": …}       balances, and what orders have spent and refunded
+//	{"seasons": …}        sales of season tickets, baskets and single tickets
 //	{"differs": …}        a difference that reconciliation found
 //	{"fault": …}          an injected fault
 //	{"final": …}          the final state without orders
@@ -61,6 +62,7 @@ type line struct {
 	Draw         *Draw           `json:"draw,omitempty"`
 	Books        *Books          `json:"books,omitempty"`
 	Vouchers     *Vouchers       `json:"vouchers,omitempty"`
+	Seasons      *Seasons        `json:"seasons,omitempty"`
 	Difference   *string         `json:"differs,omitempty"`
 	Fault        *Fault          `json:"fault,omitempty"`
 	Final        *finalLine      `json:"final,omitempty"`
@@ -234,6 +236,9 @@ func (h *History) Write(to io.Writer) error {
 	if h.Vouchers != nil {
 		put(line{Vouchers: h.Vouchers})
 	}
+	if h.Seasons != nil {
+		put(line{Seasons: h.Seasons})
+	}
 	if h.Draw != nil {
 		put(line{Draw: h.Draw})
 	}
@@ -400,6 +405,8 @@ func (h *History) addLine(n int, l *line) error {
 		h.Books = l.Books
 	case l.Vouchers != nil:
 		h.Vouchers = l.Vouchers
+	case l.Seasons != nil:
+		h.Seasons = l.Seasons
 	case l.Draw != nil:
 		h.Draw = l.Draw
 	case l.Difference != nil:

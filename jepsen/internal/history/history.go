@@ -177,6 +177,7 @@ type History struct {
 	Draw          *Draw     // nil if the waiting room had no draw
 	Books         *Books    // only of the workload "exchanges"
 	Vouchers      *Vouchers // only of the workload "vouchers"
+	Seasons       *Seasons  // only of the workload "seasons"
 	Faults        []Fault
 	Final         Final
 	// Differences are the mismatches between the orders and the payment provider's records at the end of the run.

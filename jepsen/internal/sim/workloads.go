@@ -61,6 +61,7 @@ var workloadWeights = []struct {
 	{"staff", 50, 0.2},
 	{"exchanges", 20, 0.6},
 	{"vouchers", 10, 0.5},
+	{"seasons", 10, 0.5},
 }
 
 // Faults of frontends and of the payment provider. For these, Fault.Node is a host number on the simulated network.

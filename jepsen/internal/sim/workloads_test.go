@@ -123,6 +123,24 @@ func TestVouchersAreSpentBeforeAndAfterARestore(t *testing.T) {
 	}
 }
 
+// The workload accepts any refusal, so only this test notices if one kind of sale never succeeds, or no place ever comes back.
+func TestSeasonsBasketsAndSinglesAreSoldAndRefunded(t *testing.T) {
+	p := onlyWorkload(t, "lan", "seasons", 1, 16*time.Second)
+	p.Workloads[0].Intensity = 1
+	p.Faults = nil
+	p.FrontFaults = nil
+	p.Sluggish = [Members]bool{}
+	refunded := map[string]int{}
+	for _, sale := range play(t, p).WorkloadHistories[0].Seasons.Sales {
+		if sale.Refunding > 0 {
+			refunded[sale.Kind]++
+		}
+	}
+	if len(refunded) != 3 || refunded["season ticket"] <= 9 { // more than there are places
+		t.Errorf("sold and refunded: %v", refunded)
+	}
+}
+
 // With immediate capture, a hold keeps its seats until its payment is cancelled. It must also end if the provider
 // answered with errors when the payment was to be created.
 func TestHoldsEndAfterProviderErrors(t *testing.T) {

@@ -45,6 +45,8 @@
 //   - vouchers: buyers of two shows race for a few vouchers, pay with them wholly or with a card, or leave; refunds return as
 //     credit, which is spent again. The plan "vouchers" of sim has three shards, and at its end restores each to another
 //     moment and goes on. Checked: vouchers.
+//   - seasons: tickets of two seasons, baskets and single tickets race for six seats and three standing places in three games,
+//     and refunds return them. Checked: seasons.
 //   - pairs: four clients do two things to one ticket, for every ordered pair of twelve, such as a refund and a late
 //     offline scan. Checked: each pair gives what its table (docs/reference/pairs.md) says.
 //   - ballot: one client runs ballots for two dates: 12,000 entries, changes and withdrawals, a draw over several log

@@ -49,7 +49,7 @@ type Restorable interface {
 func All() []Workload {
 	return []Workload{
 		seats, expiry, bestAvailable, generalAdmission, limits, swaps, organizer, watch, personalData, queueWorkload,
-		checkout, boxOffice, exchanges, directSale, door, eventLife, pairs, ballots, staff, vouchers, wholeShards,
+		checkout, boxOffice, exchanges, directSale, door, eventLife, pairs, ballots, staff, vouchers, seasons, wholeShards,
 	}
 }
 
