@@ -181,7 +181,7 @@ func (load *seasonLoad) refund(s *script, random *rand.Rand) {
 	for _, text := range orders {
 		order, err := holdfast.ParseOrderID(text)
 		s.fail("read an order's id", err)
-		s.try(holdfast.EventRef{ID: order.Event()}, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer})
+		s.try(holdfast.EventRef{ID: order.Event()}, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer, ReturnSeats: true})
 	}
 }
 
