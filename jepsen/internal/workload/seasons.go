@@ -153,7 +153,7 @@ func (load *seasonLoad) pay(s *script, id holdfast.HoldID, sale history.SeasonSa
 		sale.Orders = append(sale.Orders, date.Hold.Order().String())
 		sale.Games = append(sale.Games, slices.IndexFunc(load.events[:], func(e holdfast.EventRef) bool { return e.ID == date.Event }))
 	}
-	total := euroCents(h.Quote.TotalMinor)
+	total := h.Quote.Total
 	// The sale follows a refusal too: an earlier try may have begun the payment, and no provider would end it.
 	s.try(s.event, &command.BeginPayment{Buyer: h.Buyer, Hold: id, Attempt: 1, Amount: total, Capture: holdfast.CaptureAutomatic})
 	isSold := s.try(s.event, &command.Sell{Hold: id, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: total,
