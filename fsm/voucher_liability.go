@@ -54,10 +54,10 @@ func (l *liability) expire(atMs, minor int64) {
 // book applies an entry of the order's ledger. index is that of the voucher's ticket.
 func (l *liability) book(entry *entryRecord, index int) {
 	before := l.owed()
-	switch {
-	case entry.Kind == holdfast.LedgerChargeback:
+	switch entry.Kind {
+	case holdfast.LedgerChargeback:
 		l.chargebacks++
-	case entry.Kind == holdfast.LedgerChargebackReversed:
+	case holdfast.LedgerChargebackReversed:
 		l.chargebacks--
 	}
 	if entry.Tickets.has(index) {

@@ -99,7 +99,7 @@ func TestConsentsOfTheFirstReleaseConvertWithoutReloadingAnEvent(t *testing.T) {
 	testcluster.InBubble(t, func(t *testing.T) {
 		s := newOldShop(t)
 		defer s.closeAll()
-		defer s.Client.Close()
+		defer func() { _ = s.Client.Close() }()
 		ctx := t.Context()
 		old := s.openSale("old")
 		adas := s.sell(old, "ada", personal.FromV010)

@@ -62,7 +62,7 @@ func TestAConsentCountsOnlyOnceTheOwnerOfTheAddressConfirmsIt(t *testing.T) {
 	stranger := webtest.NewBrowser(t)
 	order, email := c.tick(stranger, "ada@example.org")
 	link := subscribeLink.FindString(email.Message.Text)
-	if !strings.Contains(email.Message.Text, "“Send me news”") || !strings.Contains(email.Message.HTML, link) {
+	if !strings.Contains(email.Message.Text, "“Send me news”") || !strings.Contains(email.HTML, link) {
 		t.Errorf("the email lacks the wording, or its HTML the link:\n%s", email.Message.Text)
 	}
 	stranger.Get(c.Frontend, c.Link(order)).WantNoText("/subscribe")

@@ -19,7 +19,7 @@ import (
 // drawFields draws a line for each field of a struct, and below them a table for each list of structs.
 func drawFields(w io.Writer, value reflect.Value) {
 	for _, list := range drawLines(w, "", value) {
-		fmt.Fprintln(w)
+		_, _ = fmt.Fprintln(w)
 		drawTable(w, allColumns(list.Type().Elem()), list)
 	}
 }

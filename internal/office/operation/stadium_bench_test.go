@@ -14,13 +14,13 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
-	ticketcode "github.com/holdfast-db/holdfast/client/ticket"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
@@ -67,7 +67,7 @@ func BenchmarkStadium(b *testing.B) {
 	for _, year := range []int{2026, 2027} {
 		must(organizer.CreateEvent.Call(ctx, staff, organizer.EventFile{File: stadiumFile(year)}))
 	}
-	must(organizer.PublishEvent.Call(ctx, staff, organizer.PublishRequest{EventRef: organizer.EventRef{Event: "season-2027"}}))
+	must(organizer.PublishEvent.Call(ctx, staff, organizer.EventAction{Event: "season-2027"}))
 	sold := must(s.client.Event(ctx, client.Named("season-2026"))).EventRef
 	must(struct{}{}, conn.Of(s.client).Send(ctx, sold, &command.SetSale{State: holdfast.SaleOpen}))
 

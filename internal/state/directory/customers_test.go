@@ -131,7 +131,7 @@ func TestAFullDirectoryStillTakesWithdrawalsAndComplaints(t *testing.T) {
 func withSubscribers(count int) *Machine {
 	m := New(Config{Shards: 1})
 	for i := range count {
-		m.putCustomer(subscription(i, 10))
+		_ = m.putCustomer(subscription(i, 10))
 	}
 	return m
 }
@@ -150,7 +150,7 @@ func TestPagesAndSnapshotsHaveEachCustomerOnce(t *testing.T) {
 	defer view.Release()
 	before := view.Digest()
 	for i := range count {
-		m.putCustomer(subscription(i, 20))
+		_ = m.putCustomer(subscription(i, 20))
 	}
 	if view.Digest() != before || m.StateView().Digest() == before {
 		t.Error("a change has reached an earlier view, or is not in a later one")
@@ -183,7 +183,7 @@ func BenchmarkAMillionCustomers(b *testing.B) {
 	runtime.ReadMemStats(&memory)
 	b.Run("consent", func(b *testing.B) {
 		for i := 0; b.Loop(); i++ {
-			m.putCustomer(subscription(i%count, int64(20+i)))
+			_ = m.putCustomer(subscription(i%count, int64(20+i)))
 		}
 		b.ReportMetric(float64(memory.HeapAlloc)/count, "heap-B/customer")
 	})

@@ -46,7 +46,7 @@ func TestBankTransfersAgainstTheModel(t *testing.T) {
 		d.hasShows = true
 		t.wallMs += int64(below(t, "the day of the year", 365)) * dayMs
 		for _, d.shard = range d.shards {
-			d.send(t, &command.Subscribe{Header: d.header(0), Emails: true})
+			_ = d.send(t, &command.Subscribe{Header: d.header(0), Emails: true})
 		}
 		d.shard = d.shards[0]
 		for len(d.events) < 3 {
@@ -92,7 +92,7 @@ func (d *driver) setUpEventWithTransfers(t *dice) {
 	s.PaymentRules.BankTransfer = true
 	s.PaymentRules.BankTransferDays = one[uint8](t, "days", 0, 1, 3)
 	must(t, "creation", d.send(t, c), holdfast.OK)
-	d.send(t, &command.SetSale{Header: d.header(c.Event), State: holdfast.SaleOpen})
+	_ = d.send(t, &command.SetSale{Header: d.header(c.Event), State: holdfast.SaleOpen})
 }
 
 func (d *driver) visitWithTransfers(t *dice, e *modelEvent) {
@@ -121,7 +121,7 @@ func (d *driver) visitWithTransfers(t *dice, e *modelEvent) {
 func (d *driver) chooseTransfer(t *dice, e *modelEvent) {
 	hold := d.simpleHold(t, e)
 	hold.Code = holdfast.AccessCode{}
-	d.send(t, hold)
+	_ = d.send(t, hold)
 	held := d.model.holds[holdfast.HoldID(hold.ID)]
 	if held == nil || often(t, "another hold", 1, 8) {
 		held = d.holdOf(t, e, isOpen)
@@ -134,7 +134,7 @@ func (d *driver) chooseTransfer(t *dice, e *modelEvent) {
 	}
 	c.AmountMinor = drawAmount(t, e.money(held.due(c.Promo))).AmountMinor
 	if d.send(t, c) == holdfast.OK && often(t, "confirm", 7, 8) {
-		d.send(t, &command.DecideBankTransfer{Header: d.header(e.id), Hold: held.id, Confirm: held.openLink().transfer.reference})
+		_ = d.send(t, &command.DecideBankTransfer{Header: d.header(e.id), Hold: held.id, Confirm: held.openLink().transfer.reference})
 	}
 }
 
@@ -197,7 +197,7 @@ func (d *driver) letDaysPass(t *dice) {
 	for _, e := range d.events {
 		d.goTo(e.shard)
 		today := e.venueDayAt(t.wallMs)
-		d.send(t, &command.CoverBankTransfers{Header: d.header(e.id), IBAN: one(t, "account", sellersIBAN, sellersIBAN, sellersIBAN, "DE89"),
+		_ = d.send(t, &command.CoverBankTransfers{Header: d.header(e.id), IBAN: one(t, "account", sellersIBAN, sellersIBAN, sellersIBAN, "DE89"),
 			FromDay: today - days + one[int32](t, "from", -30, 0, 0, 1), UntilDay: today + one[int32](t, "until", -3, -1, -1, 5)})
 		d.idle(t, 1)
 		if often(t, "meanwhile", 1, 3) {
@@ -205,7 +205,7 @@ func (d *driver) letDaysPass(t *dice) {
 		}
 		for _, l := range filter(e.paymentLinks, func(l *modelPaymentLink) bool { return l.State == holdfast.PaymentLinkExpired }) {
 			if !l.isLink() && often(t, "late money", 2, 3) {
-				d.send(t, &command.RecordPayment{Header: d.header(e.id), Order: l.Hold.Order()})
+				_ = d.send(t, &command.RecordPayment{Header: d.header(e.id), Order: l.Hold.Order()})
 			}
 		}
 	}
