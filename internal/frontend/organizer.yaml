@@ -1650,6 +1650,17 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RenewalPlan"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/renewal/ballot:
+    get:
+      operationId: getWishBallot
+      summary: "Download the record of the ballot for better places"
+      description: "It downloads the record of the ballot for better places: a draw.WishBallot as JSON, which has no personal data. It is not found before the deadline, or if there was nothing to draw. Roles: owner, box-office, support, auditor, viewer. Command: holdfast renewal ballot."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/renewal/deadline:
     put:
       operationId: extendRenewal
@@ -1885,6 +1896,31 @@ paths:
         - {name: scan, in: path, required: true, schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Scan"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/season-report:
+    get:
+      operationId: getSeasonReport
+      summary: "Show each game's tickets, attendance and revenue, beside the last season"
+      description: "It has a line for each game of a season, beside the last season's game with the same title. It also lists the show's dates that are in no season, such as play-offs, up to the next season. A game stands for its season, and a show without seasons for all of its dates. Each game is read at one moment. Roles: owner, box-office, support, auditor, viewer. Command: holdfast report season."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: compare, in: query, required: false, description: "the season or show to compare with; by default the organization's last season before this one", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/SeasonReport"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/season-report/export:
+    get:
+      operationId: exportSeasonReport
+      summary: "Download the season's report as a spreadsheet"
+      description: "It downloads what GetSeasonReport returns. Roles: owner, box-office, support, auditor, viewer. Command: holdfast report season-file."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: compare, in: query, required: false, description: "the season or show to compare with; by default the organization's last season before this one", schema: {type: string}}
+        - {name: format, in: query, required: false, description: "xlsx, which is the default, or csv", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/seat-changes:
@@ -3768,6 +3804,42 @@ components:
       type: object
       required: [game, action]
       description: GameChange names a game of a season ticket, and what happens to it.
+    GameFigures:
+      properties:
+        played: {type: integer, description: how many of the games have begun; only they have no-shows}
+        season_tickets: {type: integer}
+        single_tickets: {type: integer, description: with games of season tickets that were passed on}
+        attendance: {type: integer}
+        no_shows: {type: integer}
+        tickets_minor: {type: integer, description: 'tickets_minor is what the tickets have cost, without add-ons, and with what imported ones have cost elsewhere.'}
+        average_price_minor: {type: integer}
+        shares_minor: {type: integer, description: of season tickets}
+        revenue_minor: {type: integer, description: 'the shares, and the game''s own tickets and add-ons'}
+        deferred_minor: {type: integer, description: the shares of games that have not begun}
+      type: object
+      required: [played, season_tickets, single_tickets, attendance, no_shows, tickets_minor, average_price_minor, shares_minor, revenue_minor, deferred_minor]
+      description: GameFigures are those of a game, or the sum of several.
+    GameReport:
+      properties:
+        event: {type: string}
+        title: {type: string}
+        starts: {type: string, format: date-time}
+        price_class: {type: string}
+        cancelled: {type: boolean}
+        played: {type: integer, description: how many of the games have begun; only they have no-shows}
+        season_tickets: {type: integer}
+        single_tickets: {type: integer, description: with games of season tickets that were passed on}
+        attendance: {type: integer}
+        no_shows: {type: integer}
+        tickets_minor: {type: integer, description: 'tickets_minor is what the tickets have cost, without add-ons, and with what imported ones have cost elsewhere.'}
+        average_price_minor: {type: integer}
+        shares_minor: {type: integer, description: of season tickets}
+        revenue_minor: {type: integer, description: 'the shares, and the game''s own tickets and add-ons'}
+        deferred_minor: {type: integer, description: the shares of games that have not begun}
+        last: {$ref: '#/components/schemas/GameFigures', description: 'the last season''s first game with this title for the first, and so on'}
+      type: object
+      required: [event, title, cancelled, played, season_tickets, single_tickets, attendance, no_shows, tickets_minor, average_price_minor, shares_minor, revenue_minor, deferred_minor]
+      description: GameReport is one game's line.
     Group:
       properties:
         name: {type: string}
@@ -4188,6 +4260,14 @@ components:
       additionalProperties: false
       type: object
       description: InvoicePayment says how money has arrived.
+    LastSeason:
+      properties:
+        event: {type: string}
+        title: {type: string}
+        total: {$ref: '#/components/schemas/GameFigures'}
+      type: object
+      required: [event, title, total]
+      description: LastSeason is the season that a report compares with.
     Ledger:
       properties:
         months: {items: {$ref: '#/components/schemas/LedgerMonth'}, type: array}
@@ -5217,7 +5297,7 @@ components:
       description: ReleasedHold is a hold that has ended.
     Renewal:
       properties:
-        state: {type: string, description: 'open, releasing or ended'}
+        state: {type: string, description: 'open, sealed, moving, releasing or ended'}
         from: {items: {type: string}, type: array, description: the ids of the sources}
         deadline: {type: string, format: date-time}
         remind_at: {type: string, format: date-time, description: missing once the reminder has begun}
@@ -5229,6 +5309,10 @@ components:
         declined: {type: integer}
         unanswered: {type: integer}
         unsent: {type: integer, description: seats whose holders have yet to be emailed}
+        wishes: {type: string, description: as in RenewalRequest}
+        entries: {type: integer, description: 'Of the ballot, from the deadline on: the orders that take part and that have won, and the digest of its record.'}
+        winners: {type: integer}
+        digest: {type: string}
       type: object
       required: [state, from, deadline, holders, seats, claimed, declined, unanswered, unsent]
       description: Renewal is the state of an event's renewal.
@@ -5267,6 +5351,7 @@ components:
       properties:
         from: {type: string, description: the name of an event of the same organization}
         deadline: {type: string, description: 'At the venue, such as "2028-06-30 23:59", or with an offset. A preview needs none, nor does a renewal that is open.'}
+        wishes: {type: string, description: 'Lets holders wish for a better place, and names the ballot''s randomness: drand, which is public, or site. It cannot be turned off.'}
       additionalProperties: false
       type: object
       required: [from]
@@ -5335,6 +5420,7 @@ components:
         seat: {type: string}
         state: {type: string, description: 'open, in_checkout, claimed, declined or expired'}
         order: {type: string, description: the code of the order that has claimed it}
+        wish: {type: string, description: 'On one right of each order in the ballot: entered, moved, offered (a payment link), failed (won, but not changed) or lost.'}
       type: object
       required: [ticket, from, from_order, seat, state]
       description: Right is the first right of one ticket.
@@ -5461,6 +5547,17 @@ components:
       type: object
       required: [data]
       description: ScanUpload has a file of scans.
+    SeasonReport:
+      properties:
+        title: {type: string}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        games: {items: {$ref: '#/components/schemas/GameReport'}, type: array, description: by their start}
+        total: {$ref: '#/components/schemas/GameFigures'}
+        other_minor: {type: integer, description: 'other_minor is the season''s revenue that belongs to no game, such as its add-ons and fees per order. The total lacks it.'}
+        last: {$ref: '#/components/schemas/LastSeason'}
+      type: object
+      required: [title, currency, games, total, other_minor]
+      description: SeasonReport has the figures of a season.
     SeasonSums:
       properties:
         earned_minor: {type: integer, description: 'Of a season: its revenue is the shares of the games that have begun, the deferred shares of the others, and what belongs to no game, such as fees per order.'}
