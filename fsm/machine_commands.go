@@ -19,7 +19,7 @@ import (
 // from the deduplication table. The other fields of its result, such as a deadline, show the current state.
 
 // handlers has the handler of each kind of command. The file of a rule adds it with handle, or one of its variants. See
-// docs/internals/new-command.md.
+// docs/internals/extending.md.
 var handlers [256]handler
 
 func init() { handlers[command.KindFor[command.HashState]()] = (*Machine).hashState }

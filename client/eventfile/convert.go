@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file converts between the fields of a file and those of a spec, in both directions. See docs/internals/new-command.md
+// This file converts between the fields of a file and those of a spec, in both directions. See docs/internals/extending.md
 // for a new field. A field without a link has a read… method and a format… function. The tags of a field are:
 //
 //	yaml        its key in the file

@@ -48,7 +48,7 @@ type siteWriter struct {
 
 func TestFreezeSite(t *testing.T) {
 	if *freezeRelease == "" || *freezeBinary == "" {
-		t.Skip("needs -freeze-release and -freeze-binary: see docs/internals/releasing.md")
+		t.Skip("needs -freeze-release and -freeze-binary: see docs/internals/compatibility.md")
 	}
 	release := filepath.Join(releasesDir, *freezeRelease)
 	if err := os.Mkdir(release, 0o755); err != nil {

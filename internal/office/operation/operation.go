@@ -2,7 +2,7 @@
 // HTTP and to the dashboard. The command line of an operator runs them in its own process.
 //
 // An operation checks the caller's role against its row, and sends its commands with the caller's own rights. So the
-// nodes check the role again, the shard decides, and the audit log names the caller. docs/internals/new-operation.md
+// nodes check the role again, the shard decides, and the audit log names the caller. docs/internals/extending.md
 // says how to add one.
 package operation
 

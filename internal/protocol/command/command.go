@@ -4,7 +4,7 @@
 // A command is a struct that embeds Header, and a call of declare below it, in the file of its topic. kindsandroles.go explains
 // the roles and flags. Its body is the struct in CBOR (see package codec), and an optional method Validate refuses values that would
 // be invalid for every event. Only the six claims (claims.go) and the results are encoded by hand, with little-endian
-// integers. The format is canonical: each value has exactly one encoding. See docs/internals/new-command.md.
+// integers. The format is canonical: each value has exactly one encoding. See docs/internals/extending.md.
 //
 // An encoded command is
 //

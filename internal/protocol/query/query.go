@@ -1,5 +1,5 @@
 // Package query declares every read of a cluster once, for both the client and the server. The table is in reads.go;
-// docs/internals/new-operation.md says how to add to it.
+// docs/internals/extending.md says how to add to it.
 //
 // A read has a request struct and an answer struct, which travel as CBOR with the names of their fields as keys. The
 // shard, the event, the consistency and the log position travel beside them, in the envelope of the gRPC service Reads.

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file passes each command to its handler. The file of a rule adds that with handle: see docs/internals/new-command.md.
+// This file passes each command to its handler. The file of a rule adds that with handle: see docs/internals/extending.md.
 
 var handlers [256]func(*Machine, command.Command) command.Result
 

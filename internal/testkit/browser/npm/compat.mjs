@@ -1,5 +1,5 @@
 // Checks scripts and style sheets against MDN's browser compatibility data, for the oldest browsers that
-// docs/reference/browsers.md names. It prints each use of a feature that one of them lacks, and then exits with 1.
+// docs/reference/stability.md names. It prints each use of a feature that one of them lacks, and then exits with 1.
 //
 //   node compat.mjs FILE...
 //
