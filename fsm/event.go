@@ -57,6 +57,7 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 	e.InShow.FirstDate = m.firstDateOf(spec.ShowKey())
 	m.addDate(e)
 	e.InShow.Season = m.state.seasonOfNewDate(e)
+	m.applyPlanBlocks(e, planBlocks{gained: markedSeats(spec)})
 	m.announce(e)
 	return holdfast.OK
 }

@@ -27,6 +27,7 @@ type update struct {
 	renumbering    *eventspec.Renumbering
 	removal        seating.Removal
 	keptOff        keptOffPlan
+	planBlocks     planBlocks
 	renumberCodes  func() // nil if the event has no access codes
 	revokedCodes   int
 	addedCodeTerms int
@@ -128,7 +129,7 @@ func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
 	}
 	for _, check := range []func(*event, *update) *explanation{
 		m.checkSeasonUpdate, m.checkDetails, m.planSeats, m.checkDays, m.checkRoomForAllocations, m.checkLocked, m.checkBallots,
-		m.checkLetterheads, m.planCodes,
+		m.checkLetterheads, m.planCodes, m.planMarkedBlocks,
 	} {
 		u.refusal = check(e, u)
 		if u.refusal != nil {
@@ -373,6 +374,7 @@ func (m *Machine) applyUpdate(e *event, u *update) {
 		m.transitionUnit(e, unit, holdfast.Blocked, holdfast.Available, 0)
 	}
 	m.blockKeptOff(e, u.renamed, u.keptOff.toBlock)
+	m.applyPlanBlocks(e, u.planBlocks)
 	m.notifyOf(e, u.impacts)
 	e.revision++ // the gap makes watchers read all seats again
 	m.announce(e)

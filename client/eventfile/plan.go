@@ -46,7 +46,7 @@ func (f *reader) planRow(in *Row, field string) eventspec.Row {
 		}
 		row = eventspec.NewRow("", eventspec.TierRef{}, seats)
 	}
-	if in.Wheelchair != "" || in.Companion != "" || in.RestrictedView != "" || len(in.SeatTiers) > 0 {
+	if in.Wheelchair != "" || in.Companion != "" || in.RestrictedView != "" || in.Blocked != "" || len(in.SeatTiers) > 0 {
 		seats := row.SeatList()
 		change := func(labels Labels, name string, set func(*eventspec.Seat)) {
 			if labels == "" {
@@ -67,6 +67,7 @@ func (f *reader) planRow(in *Row, field string) eventspec.Row {
 		change(in.Wheelchair, "wheelchair", func(s *eventspec.Seat) { s.Access = eventspec.WheelchairSpace })
 		change(in.Companion, "companion", func(s *eventspec.Seat) { s.Access = eventspec.CompanionSeat })
 		change(in.RestrictedView, "restricted_view", func(s *eventspec.Seat) { s.RestrictedView = true })
+		change(in.Blocked, "blocked", func(s *eventspec.Seat) { s.Blocked = true })
 		for name, labels := range in.SeatTiers {
 			tier := f.tierNamed(name, field+".seat_tiers")
 			change(labels, "seat_tiers", func(s *eventspec.Seat) { s.Tier = eventspec.TierOf(tier) })

@@ -66,6 +66,8 @@ type Row struct {
 	Companion Labels `yaml:"companion,omitempty" example:"2-4, 6-8"`
 	// Labels of the seats from which a part of the stage cannot be seen. Buyers are told before they pay.
 	RestrictedView Labels `yaml:"restricted_view,omitempty" example:"1, 24"`
+	// Labels of the seats that are blocked on every date with this plan, also on later ones. A date can still unblock them.
+	Blocked Labels `yaml:"blocked,omitempty" example:"11-12"`
 	// Position of each seat in the drawing of the venue, or of the first and the last seat of a straight row. A list
 	// of points, or a text such as `0,100 25,102 50,103`.
 	Positions Positions `yaml:"positions,omitempty" example:"[[0, 100], [575, 100]]"`
@@ -337,6 +339,7 @@ func formatRow(s *eventspec.Spec, row *eventspec.Row) Row {
 	out.Wheelchair = only(func(s *eventspec.Seat) bool { return s.Access == eventspec.WheelchairSpace })
 	out.Companion = only(func(s *eventspec.Seat) bool { return s.Access == eventspec.CompanionSeat })
 	out.RestrictedView = only(func(s *eventspec.Seat) bool { return s.RestrictedView })
+	out.Blocked = only(func(s *eventspec.Seat) bool { return s.Blocked })
 	for i := range s.Tiers {
 		if list := only(func(s *eventspec.Seat) bool { return int(s.Tier.Index()) == i }); list != "" {
 			if out.SeatTiers == nil {

@@ -27,6 +27,8 @@ type SeatRun struct {
 	Tier   TierRef    `cbor:"7,keyasint,omitzero"` // if not set, the row's tier
 	// RestrictedView tells buyers that a part of the stage cannot be seen from these seats.
 	RestrictedView bool `cbor:"8,keyasint,omitzero"`
+	// Blocked makes the shard block these seats when it creates the event, and when an update adds the mark.
+	Blocked bool `cbor:"9,keyasint,omitzero"`
 }
 
 // SeatAccess is a seat's accessibility category.
@@ -114,6 +116,7 @@ type Seat struct {
 	Tier   TierRef // if not set, the row's tier
 
 	RestrictedView bool
+	Blocked        bool
 }
 
 // NewRow builds a Row from a list of seats, which must have between 1 and RowSeatsMax elements. It compresses regularly
@@ -123,14 +126,14 @@ func NewRow(label string, tier TierRef, seats []Seat) Row {
 	for i := range seats {
 		s := &seats[i]
 		next := SeatRun{Seats: 1, Step: 1, Aisle: s.Aisle && i > 0, Access: s.Access, Tier: s.Tier,
-			RestrictedView: s.RestrictedView}
+			RestrictedView: s.RestrictedView, Blocked: s.Blocked}
 		next.Prefix, next.First, next.Step = splitLabel(s.Label)
 		if len(row.Runs) == 0 || !row.Runs[len(row.Runs)-1].extend(&next) {
 			row.Runs = append(row.Runs, next)
 		}
 	}
 	if r := &row.Runs[0]; len(row.Runs) == 1 && r.Prefix == "" && r.Step == 1 && r.Access == OrdinarySeat &&
-		!r.Tier.IsSet() && !r.RestrictedView {
+		!r.Tier.IsSet() && !r.RestrictedView && !r.Blocked {
 		row.First = r.First
 		row.Runs = nil
 	}
@@ -141,7 +144,7 @@ func NewRow(label string, tier TierRef, seats []Seat) Row {
 // same attributes as the run, and must continue its numbering in steps of 1 or 2.
 func (r *SeatRun) extend(next *SeatRun) bool {
 	if next.Aisle || next.Step == 0 || r.Step == 0 || next.Prefix != r.Prefix || next.Access != r.Access ||
-		next.Tier != r.Tier || next.RestrictedView != r.RestrictedView {
+		next.Tier != r.Tier || next.RestrictedView != r.RestrictedView || next.Blocked != r.Blocked {
 		return false
 	}
 	step := int(next.First) - int(r.First) - int(r.Step)*int(r.Seats-1)
@@ -235,7 +238,7 @@ func (row *Row) SeatList() []Seat {
 		r := &row.Runs[i]
 		for n := range uint32(r.Seats) {
 			seats = append(seats, Seat{Label: r.label(n), Aisle: r.Aisle && n == 0, Access: r.Access, Tier: r.Tier,
-				RestrictedView: r.RestrictedView})
+				RestrictedView: r.RestrictedView, Blocked: r.Blocked})
 		}
 	}
 	for len(seats) < int(row.Seats) { // only for a row without Runs, whose seats count up from row.First

@@ -31,8 +31,8 @@ func venueImport(a *console.Console) *cobra.Command {
 input.
 
 The columns of a CSV file are section, row and seat, and optionally tier, x and y (in any unit: they are scaled), aisle
-(yes: before this seat), access (wheelchair or companion) and view (restricted), in any order. Other columns are ignored. The
-lines list the sections and rows from the best to the worst, and each row from one end to the other. Standing tickets have neither row nor
+(yes: before this seat), access (wheelchair or companion), view (restricted) and blocked (yes), in any order. Other columns
+are ignored. The lines list the sections and rows from the best to the worst, and each row from one end to the other. Standing tickets have neither row nor
 seat. The format csv also reads an XLSX workbook.
 
 Without a column aisle, seats are not sold as neighbours if their positions are far apart or their numbers jump.`,

@@ -19,7 +19,7 @@ import (
 
 // columns lists the columns of a CSV seating plan. The file has one line per seat. A general admission section has empty
 // row and seat columns, and either its capacity or one line per ticket.
-var columns = []string{"section", "row", "seat", "tier", "x", "y", "aisle", "access", "view", "capacity"}
+var columns = []string{"section", "row", "seat", "tier", "x", "y", "aisle", "access", "view", "capacity", "blocked"}
 
 const restrictedView = "restricted"
 
@@ -264,6 +264,9 @@ func (c *csvImport) describeSeat(record spreadsheet.Row, seat eventspec.Seat) er
 		return fmt.Errorf("aisle: %w", err)
 	}
 	seat.Aisle = hasAisle && len(c.seats) > 0
+	if seat.Blocked, err = spreadsheet.ParseYesNo(c.text(record, "blocked")); err != nil {
+		return fmt.Errorf("blocked: %w", err)
+	}
 	at, hasPosition, err := c.position(record)
 	if err != nil {
 		return err
@@ -421,14 +424,19 @@ func (c *csvImport) endSection() error {
 // ExportCSV writes a plan as CSV.
 func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
 	lines := csv.NewWriter(out)
-	write := func(record ...string) { _ = lines.Write(record) } // checked later through lines.Error
-	write(columns...)
 	spec := &plan.Spec
+	width := len(columns) - 1 // the last column is only for a plan with blocked seats
+	for range spec.BlockedSeats() {
+		width = len(columns)
+		break
+	}
+	write := func(record ...string) { _ = lines.Write(record[:width]) } // checked later through lines.Error
+	write(columns...)
 	number := func(tenths int32) string { return strconv.FormatFloat(float64(tenths)/10, 'f', -1, 64) }
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
 		if sec.General() {
-			write(sec.Name, "", "", spec.Tiers[sec.Tier.Index()].Name, "", "", "", "", "", fmt.Sprint(sec.Capacity))
+			write(sec.Name, "", "", spec.Tiers[sec.Tier.Index()].Name, "", "", "", "", "", fmt.Sprint(sec.Capacity), "")
 		}
 		for j := range sec.Rows {
 			row := &sec.Rows[j]
@@ -447,8 +455,12 @@ func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
 				if seat.RestrictedView {
 					view = restrictedView
 				}
+				blocked := ""
+				if seat.Blocked {
+					blocked = "yes"
+				}
 				write(sec.Name, row.Label, seat.Label, spec.Tiers[tierOf(sec, row, &seat)].Name, x, y, aisle,
-					accessNames[seat.Access], view, "")
+					accessNames[seat.Access], view, "", blocked)
 			}
 		}
 	}
