@@ -2,6 +2,9 @@ module github.com/holdfast-db/holdfast
 
 go 1.26.0
 
+// The editor's table of 200 dates is a form with more than the 1,000 parts that Go reads by default.
+godebug multipartmaxparts=10000
+
 require (
 	// Latin, Greek, Cyrillic, Hebrew and Arabic in one font, under the Bitstream Vera licence.
 	codeberg.org/go-fonts/dejavu v0.4.0
@@ -9,6 +12,8 @@ require (
 	filippo.io/age v1.3.2
 	github.com/KimMachineGun/automemlimit v1.0.2
 	github.com/anishathalye/porcupine v1.3.1
+	// Reads the calendars of leagues. It needs no other module.
+	github.com/arran4/golang-ical v0.3.8
 	// Verifies the rounds of drand. All replicas must agree on what it accepts, so an update changes the rules of the
 	// shard. fsm/draw tests it with recorded rounds and forgeries.
 	github.com/cloudflare/circl v1.6.5

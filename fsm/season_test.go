@@ -173,6 +173,14 @@ func TestASeasonTakesItsSeatInAllGames(t *testing.T) {
 	c.seatIs(2, seatFree, seatFree, seatFree, seatFree)
 }
 
+func TestPriceClassesDecideTheSharesOfASeasonTicket(t *testing.T) {
+	c := newClub(t, func(show *eventspec.Show) {
+		show.Classes = []eventspec.PriceClass{{Name: "Top", Prices: []eventspec.TierPrice{{Tier: "gold", PriceMinor: 25000}}}}
+		show.Dates[0].Class = "Top"
+	})
+	equalAll(t, "shares", c.buy(theEvent, wantSeats(1, 0)).Tickets[0].Season.SharesMinor, 10000, 2000, 4000)
+}
+
 func TestOneGameTakesASeatOutOfTheSeason(t *testing.T) {
 	c := newClub(t)
 	single := c.buy(gameNo(1), wantSeats(2, 4, 5))

@@ -52,3 +52,24 @@ type Repetition struct {
 	Weeks int    `json:"weeks,omitempty" help:"for how many weeks after the date"`
 	Until string `json:"until,omitempty" help:"the last day that may get a date, such as 2027-06-30"`
 }
+
+// ImportDates adds the dates of a fixture list to the event's show as drafts, and changes those that the show has. It removes
+// none, so it is safe to repeat. It returns what it has changed.
+var ImportDates = define[FixtureList, Plan](Row{Name: "importDates", Route: "POST /events/{event}/dates",
+	Roles: Owners, Command: "event import-dates", TakesShow: true, BodyBytesMax: eventBytesMax,
+	Summary: "Add and update the dates of a show from a fixture list",
+	Help: `Each line has a day, and may have a time, a title or two teams, and a price class. Away games and past dates are left
+out. If you keep the show in a file, export it again.`,
+	Example: "holdfast event import-dates wolves --file fixtures.xlsx --preview",
+})
+
+// FixtureList has a list of dates, and what the list may leave open.
+type FixtureList struct {
+	EventRef
+	Data      []byte `json:"data" cli:"file,required" help:"text, CSV, XLSX or iCalendar"`
+	Encoding  string `json:"encoding,omitempty" help:"of a text that is not UTF-8, such as windows-1252"`
+	DateOrder string `json:"date_order,omitempty" help:"day-first or month-first, if the list does not show what 03/04 means"`
+	Team      string `json:"team,omitempty" help:"the home team, if the list has other teams' games"`
+	Preview   bool   `json:"preview,omitempty" help:"only show what would change"`
+	Confirm   bool   `json:"confirm,omitempty" help:"allow changes that affect people who have tickets"`
+}

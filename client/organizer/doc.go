@@ -14,7 +14,7 @@
 //
 //   - Create or change it: [CreateEvent], [PlanEvent], [UpdateEvent], [PutImage], [CheckEvent]
 //   - Read it: [ListEvents], [GetEvent], [ExportEvent]
-//   - Add dates and venues: [RepeatDate], [CopyShow], [SaveVenue], [SaveSeatingPlan]
+//   - Add dates and venues: [ImportDates], [RepeatDate], [CopyShow], [SaveVenue], [SaveSeatingPlan]
 //   - Keep seats back, or issue access codes: [BlockSeats], [AllocateSeats], [PutCodes]
 //
 // # Run the sale

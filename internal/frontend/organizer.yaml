@@ -606,6 +606,17 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DateList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: importDates
+      summary: "Add and update the dates of a show from a fixture list"
+      description: "It adds the dates of a fixture list to the event's show as drafts, and changes those that the show has. It removes none, so it is safe to repeat. It returns what it has changed. Roles: owner. Command: holdfast event import-dates."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/FixtureList"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Plan"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/deductions:
     post:
       operationId: setDeduction
@@ -3698,6 +3709,18 @@ components:
       additionalProperties: false
       type: object
       description: FindRequest needs a query, a state, an event or a show.
+    FixtureList:
+      properties:
+        data: {type: string, contentEncoding: base64, description: 'text, CSV, XLSX or iCalendar'}
+        encoding: {type: string, description: 'of a text that is not UTF-8, such as windows-1252'}
+        date_order: {type: string, description: 'day-first or month-first, if the list does not show what 03/04 means'}
+        team: {type: string, description: 'the home team, if the list has other teams'' games'}
+        preview: {type: boolean, description: only show what would change}
+        confirm: {type: boolean, description: allow changes that affect people who have tickets}
+      additionalProperties: false
+      type: object
+      required: [data]
+      description: FixtureList has a list of dates, and what the list may leave open.
     FoundHolder:
       properties:
         transfer: {type: string, description: 'names the friend in place of an order: see GetCustomer'}

@@ -2,6 +2,7 @@ package frontend_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -76,4 +77,15 @@ func TestABlockedSeatIsNoPartOfItsBox(t *testing.T) {
 	if held.Seats[0].Index != 4 {
 		t.Errorf("the hold has %+v, want the second box", held.Seats)
 	}
+}
+
+func TestABoxIsWholeWithoutTheSeatsThatItsPlanBlocks(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, strings.Replace(boxesFile, `"A x 6"`, `[{row: A, seats: 1-6, blocked: 3-3}]`, 1))
+	hold := func(seats ...holdfast.SeatIndex) webtest.Response {
+		return webtest.NewBrowser(t).API(s.Frontend, "POST", "/api/v1/events/first/holds", webtest.TheSeats(seats...))
+	}
+	hold(4, 5).WantError(409, "box_is_whole")
+	hold(4, 5, 6, 7, 8, 9).WantError(403, "seat_restricted")
+	hold(4, 5, 7, 8, 9).Want(201)
 }

@@ -100,7 +100,7 @@ func TestABallotFromItsEntriesToItsResult(t *testing.T) {
 		lacks(tooMany, "Download the record")
 	s.enter(7, 4, holdfast.BallotWish{Count: 5, Sections: []string{"Stalls"}, OrAnyDate: true})
 	for _, date := range []string{gala, "/dashboard/events/encore"} {
-		p := owner.get(date+"/ballot").want(200, tooMany, date+`/edit/details">Add a date`, `"available">40<`,
+		p := owner.get(date+"/ballot").want(200, tooMany, date+`/edit/dates">Add a date`, `"available">40<`,
 			"<td>Stalls<td>20<td>50<td>40", "<td>Any section<td>30<td>30<td>\n", "<td>€25.00<td>50<td>50<td>40")
 		if got := p.find(`3 May 2091[^<]*((?:<td>\d+)+)`); got != "<td>30<td>50<td>20" {
 			t.Errorf("the demand for the second date is %s", got)

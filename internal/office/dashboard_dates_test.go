@@ -14,13 +14,16 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
-const secondDate = "gala-2041-03-13-1930"
+const (
+	secondDate           = "gala-2041-03-13-1930"
+	settingsOfSecondDate = "/dashboard/events/" + secondDate + "/edit/date"
+)
 
 // addDates gives the site's event a start and two further dates, and publishes them.
 func addDates(owner *browser) {
-	owner.form("/dashboard/events/gala/edit/details").send("add", "dates").send("add",
-		"dates").send("starts", "2041-03-12T19:30", "venue.name", "Hall", "venue.time_zone", "Europe/Berlin",
-		"dates[#1].starts", "2041-03-14T15:00", "dates[#2].starts", "2041-03-13T19:30").confirm()
+	owner.form(gala+"/edit/details").send("starts", "2041-03-12T19:30", "venue.name", "Hall", "venue.time_zone", "Europe/Berlin").confirm()
+	owner.form(gala+"/edit/dates").send("add", "dates").send("add", "dates").
+		send("dates[#1].day", "2041-03-14", "dates[#1].time", "15:00", "dates[#2].day", "2041-03-13", "dates[#2].time", "19:30").confirm()
 	owner.get("/dashboard/events/gala/edit/publish").want(200, "Publish 2 dates")
 	owner.post("/dashboard/events/gala/edit/publish", "open", "yes").want(200, "published and on sale")
 }
@@ -33,9 +36,10 @@ func TestAShowIsEditedOnceAndListedByDate(t *testing.T) {
 	owner.get("/dashboard/events/gala/dates").want(200, "Wednesday, 13 March 2041, 19:30", "Thursday, 14 March 2041")
 
 	// One edit changes all dates, from the page of any. A colleague's change of another field is kept.
-	stale := owner.form("/dashboard/events/gala/edit/details")
+	stale := owner.form(gala + "/edit/dates")
 	owner.form("/dashboard/events/"+secondDate+"/edit/prices").send("tiers[stalls].price", "30.00").confirm()
-	stale.send("title", "Spring Gala", "dates["+secondDate+"].doors", "2041-03-13T19:00").confirm()
+	owner.form(gala+"/edit/details").send("title", "Spring Gala").confirm()
+	stale.send("dates["+secondDate+"].doors", "19:00").confirm()
 	dates, err := s.client.Dates(s.Context(), new(s.current()))
 	s.must(err)
 	for i, e := range dates {
@@ -45,16 +49,15 @@ func TestAShowIsEditedOnceAndListedByDate(t *testing.T) {
 		}
 	}
 
-	owner.form("/dashboard/events/gala/edit/details").send("dates["+secondDate+"].starts", "2041-03-13T18:00").
-		wrong("dates["+secondDate+"].starts", "in order")
-	owner.form("/dashboard/events/gala/edit/details").send("dates["+secondDate+"].remove", "on").is(422,
+	owner.form(gala+"/edit/dates").send("dates["+secondDate+"].time", "18:00").
+		wrong("dates["+secondDate+"].time", "in order")
+	owner.form(gala+"/edit/dates").send("dates["+secondDate+"].remove", "on").is(422,
 		"buyers may have seen the date "+secondDate)
 
 	// A new date is a draft until it is published, and can be removed again, even on its own page.
-	owner.form("/dashboard/events/gala/edit/details").send("add", "dates").send("dates[#1].starts",
-		"2041-03-15T19:30").confirm()
+	owner.form(gala+"/edit/dates").send("add", "dates").send("dates[#1].day", "2041-03-15", "dates[#1].time", "19:30").confirm()
 	const draft = "gala-2041-03-15-1930"
-	owner.form("/dashboard/events/"+draft+"/edit/details").send("dates["+draft+"].remove", "on").confirm()
+	owner.form("/dashboard/events/"+draft+"/edit/dates").send("dates["+draft+"].remove", "on").confirm()
 	owner.get("/dashboard/events/gala/dates").want(200, "3 dates")
 	owner.form("/dashboard/events/gala/edit/file").send().saved()
 }
@@ -145,10 +148,9 @@ func TestADateCanTakeTheTimeOfACancelledOrPostponedOne(t *testing.T) {
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
 	owner.post("/dashboard/events/"+secondDate+"/date/cancel", "confirm", secondDate).want(200)
-	details := "/dashboard/events/gala/edit/details"
-	owner.form(details).send("dates["+thirdDate+"].starts", "2041-04-01T15:00").confirm()
-	for _, starts := range []string{"2041-03-13T19:30", "2041-03-14T15:00"} {
-		owner.form(details).send("add", "dates").send("dates[#1].starts", starts).confirm()
+	owner.form(gala+"/edit/dates").is(200, "1 more that cannot be changed here").send("dates["+thirdDate+"].day", "2041-04-01").confirm()
+	for day, clock := range map[string]string{"2041-03-13": "19:30", "2041-03-14": "15:00"} {
+		owner.form(gala+"/edit/dates").send("add", "dates").send("dates[#1].day", day, "dates[#1].time", clock).confirm()
 	}
 	owner.get("/dashboard/events/gala/dates").want(200, secondDate+"-2", thirdDate+"-2")
 
@@ -161,7 +163,7 @@ func TestADateGetsItsOwnPriceInTheForm(t *testing.T) {
 	s := newSite(t)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
-	owner.form("/dashboard/events/gala/edit/details").send("dates["+secondDate+"].price.stalls", "40").
+	owner.form(settingsOfSecondDate).send("dates["+secondDate+"].price.stalls", "40").
 		is(200, "Dates › Wednesday, 13 March 2041, 19:30 › Own price: stalls", "This date changes").confirm()
 	owner.form("/dashboard/events/gala/edit/prices").send("tiers[stalls].price", "30").confirm()
 	for name, want := range map[string]int64{"gala": 30_00, secondDate: 40_00} {
@@ -176,7 +178,7 @@ func TestARepeatedDateCostsWhatItsOriginalDoes(t *testing.T) {
 	s := newSite(t)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
-	owner.form(gala+"/edit/details").send("dates["+secondDate+"].price.stalls", "40").confirm()
+	owner.form(settingsOfSecondDate).send("dates["+secondDate+"].price.stalls", "40").confirm()
 	owner.post("/dashboard/events/"+secondDate+"/edit/copy", "weeks", "1").want(200)
 	if got := s.named("gala-2041-03-20-1930").Spec.Tiers[0].PriceMinor; got != 40_00 {
 		t.Errorf("the new date costs %d", got)
@@ -186,9 +188,8 @@ func TestARepeatedDateCostsWhatItsOriginalDoes(t *testing.T) {
 func TestADatesOwnPriceIsNotTheShows(t *testing.T) {
 	t.Parallel()
 	owner := newSite(t).as(holdfast.RoleOwner)
-	owner.form(gala+"/edit/details").send("add", "dates").send("starts", "2041-03-12T19:30", "venue.name", "Hall",
-		"venue.time_zone", "Europe/Berlin", "dates[#1].starts", "2041-03-13T19:30").confirm()
-	owner.form(gala+"/edit/details").send("dates["+secondDate+"].price.stalls", "10").confirm()
+	addDates(owner)
+	owner.form(settingsOfSecondDate).send("dates["+secondDate+"].price.stalls", "10").confirm()
 	if got := owner.form(gala + "/edit/prices").values.Get("tiers[stalls].price"); got != "25.00" {
 		t.Errorf("the show costs %s", got)
 	}

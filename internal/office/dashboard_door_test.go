@@ -171,7 +171,7 @@ func TestAUserWhoNoLongerChecksInLeavesTheDoorStaff(t *testing.T) {
 			steward := b.as(holdfast.RoleCheckIn)
 			const named = "leeds@example.org"
 			b.signIn(holdfast.User{Organization: b.current().Spec.Organization, Email: named, Role: holdfast.RoleCheckIn})
-			b.form(gala+"/edit/details").send("dates["+secondDate+"].door_staff", named).confirm()
+			b.form(settingsOfSecondDate).send("dates["+secondDate+"].door_staff", named).confirm()
 			steward.get(atBarn + "/guests").want(403)
 			steward.get(gala + "/reports/guests.csv?dates=all").want(403)
 			steward.get("/dashboard/events").want(200).lacks(atBarn)

@@ -53,7 +53,7 @@ func TestTheEditorNumbersItsStepsAndFoldsWhatIsNotInUse(t *testing.T) {
 	)
 	b := newHamlet(t)
 	p := b.get(prices)
-	p.matches(`data-step="(\d+)"`, "1 | 2 | 3 | 4 | 5 | 6 | 7 | 8")
+	p.matches(`data-step="(\d+)"`, "1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9")
 	p.matches(`(?s)^.*?<h2>([^<]+)`, "Price categories")
 	p.matches(closed, "Price types (concessions) | Early bird prices | Booking fees | Tax on fees and add-ons | Seller details | Donations")
 

@@ -158,9 +158,8 @@ func TestSeatsAreMarkedInTheEditor(t *testing.T) {
 	b.wantOfDates("seats", markedSeats, "[[9r 12r] [10w 11c] [3Gold 9r 10r 12rGold]]")
 
 	open(atBarn).mark(blockNow, 0, 1, 2).save().want(200, "Blocked: 2 seats.")
-	p = open(atBarn)
-	open(atBarn).mark(blockNow, 0, 5).save() // a colleague's block stays
-	p.mark(planeditor.BlockChanged, planeditor.Blocked, 2).save().want(200, "No longer blocked: 1 seat.")
+	open(atBarn).mark(planeditor.BlockChanged, planeditor.Blocked, 2).save().want(200, "No longer blocked: 1 seat.")
+	open(atBarn).mark(blockNow, 0, 5).save()
 	b.wantOfDates("blocked", func(e view.Event) any { return e.Total.Blocked }, "[0 2 0]")
 
 	b.get(gala+"/orders/"+b.sell(8, 9).String()).want(200, "seat 10 (restricted view)").lacks("seat 9 (restricted")
@@ -270,6 +269,51 @@ func TestSeatsAreBlockedOnAllTickedDatesOrNone(t *testing.T) {
 	p.isRefused("at least one date")
 	b.openPlan(gala+"/edit/seats").mark(blockNow, 0, 3).save().want(200, "Blocked: 1 seat on 2 dates.")
 	b.wantOfDates("blocked", func(e view.Event) any { return e.Total.Blocked }, "[1 0 1]")
+}
+
+func TestBlocksOfAllDatesBelongToThePlan(t *testing.T) {
+	b := newTour(t)
+	wantBlocked := func(what, want string) {
+		t.Helper()
+		b.wantOfDates(what, func(e view.Event) any { return e.Total.Blocked }, want)
+	}
+	forOneDate := func() *planTab {
+		p := b.openPlan(gala + "/edit/seats")
+		p.values.Set("for_dates", "gala")
+		return p
+	}
+	p := b.openPlan(gala + "/edit/seats")
+	p.values["for_dates"] = []string{"gala", secondDate, thirdDate}
+	p.mark(blockNow, 0, 1, 2, 3).save()
+	p = forOneDate()
+	forOneDate().mark(blockNow, 0, 5, 6).save() // a colleague's block stays
+	p.mark(planeditor.BlockChanged, planeditor.Blocked, 1).save()
+	wantBlocked("with the exceptions of one date", "[4 3 3]")
+
+	p = b.openPlan(gala+"/edit/seats").mark(planeditor.Restricted, 0, 9)
+	p.item("Stalls").Name = "Floor"
+	p.save()
+	b.form(gala+"/edit/dates").send("fixtures.text", "2041-04-01 19:30").send().confirm()
+	wantBlocked("after another change of the plan", "[4 3 3]")
+	if blocked := b.named("gala-2041-04-01-1930").Total.Blocked; blocked != 3 {
+		t.Errorf("a new date has %d blocked seats, want 3", blocked)
+	}
+}
+
+func TestADateHasTheSeatsThatItsSavedVenueBlocks(t *testing.T) {
+	b := newTour(t)
+	const venues = "/dashboard/organization/venues"
+	const plan = venues + "/plan?venue=rink"
+	b.post(venues, "action", "save", "name", "Rink", "city", "Kiel", "time_zone", "Europe/Berlin").want(200, "is saved")
+	p := b.openPlan(plan)
+	drawing, err := planeditor.Template("dinner")
+	b.must(err)
+	p.Drawing = *drawing
+	p.mark(planeditor.Blocked, 0, 1, 2, 3).save()
+	b.get(plan+"&plan=Standard").want(200, `data-mark="blocked"`)
+	b.openPlan(plan+"&plan=Standard").mark(planeditor.Restricted, 0, 9).save()
+	b.form(gala+"/edit/dates").send("dates["+thirdDate+"].venue.pick", "rink/Standard").confirm()
+	b.wantOfDates("blocked", func(e view.Event) any { return e.Total.Blocked }, "[0 0 3]")
 }
 
 func TestADateWithAStandingPlanOpensWithItsQuantity(t *testing.T) {

@@ -16,7 +16,9 @@ const (
 func TestADateGetsItsOwnTitleTextAndImage(t *testing.T) {
 	b := newTour(t)
 	b.form(gala+"/edit/details").attach("image", "crest.png", pngOf(160, 90)).send().confirm()
-	b.form(atBarn+"/edit/date").attach("image", "rival.png", pngOf(320, 90)).send("title", "Derby", "description", "With fireworks.").
+	const date = "dates[" + secondDate + "]."
+	b.form(atBarn+"/edit/date").attach(date+"image", "rival.png", pngOf(320, 90)).
+		send(date+"title", "Derby", date+"description", "With fireworks.").
 		is(200, "This date changes", "Derby · ", "With fireworks.").confirm()
 	texts := func(e view.Event) any {
 		return fmt.Sprintf("%s/%s/%d", e.Spec.OwnTitle(), e.Spec.Details.DateText, e.Spec.Details.Poster().Width)
@@ -31,7 +33,7 @@ func TestADateGetsItsOwnTitleTextAndImage(t *testing.T) {
 
 	b.form(atBarn+"/edit/details").send("title", "Another show").confirm()
 	b.get(atBarn).want(200, "<h1>Derby</h1><p>Another show</p>")
-	b.form(atBarn+"/edit/date").send("title", "", "description", "", "image.remove", "on").confirm()
+	b.form(atBarn+"/edit/date").send(date+"title", "", date+"description", "", date+"image.remove", "on").confirm()
 	b.wantOfDates("texts after emptying them", texts, "[//160 //160 //160]")
 }
 
@@ -74,7 +76,7 @@ func TestASeasonIsSetUpInItsForm(t *testing.T) {
 func TestADatesImageInAnEventFileSurvivesTheReview(t *testing.T) {
 	b := newTour(t)
 	f := b.form(gala + "/edit/file")
-	text := strings.Replace(f.values.Get("text"), "name: "+secondDate+"\n", "name: "+secondDate+"\n    image: rival.png\n", 1)
+	text := strings.Replace(f.values.Get("text"), "name: "+secondDate, "name: "+secondDate+"\r\n    image: rival.png", 1)
 	f.set("text", text).attach("files", "rival.png", pngOf(32, 9)).attach("files", "gala.yaml", []byte(text)).
 		send().is(200, "This date changes").confirm()
 	b.get(atBarn + "/image").want(200)

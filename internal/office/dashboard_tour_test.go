@@ -81,8 +81,9 @@ func TestADateHasItsOwnSettings(t *testing.T) {
 	steward := b.as(holdfast.RoleCheckIn)
 	b.signIn(holdfast.User{Organization: b.current().Spec.Organization, Email: "leeds@example.org", Role: holdfast.RoleCheckIn})
 	date := "dates[" + secondDate + "]."
-	b.form(gala+"/edit/details").send(date+"tax.percent", "9", date+"add_on_price.Parking", "12", date+"door_staff", "leeds@example.org",
-		date+"on_sale", "2040-12-01T10:00").is(200, "This date changes", "Own tax rate", "Own on-sale", "Parking").confirm()
+	b.form(settingsOfSecondDate).send(date+"tax.percent", "9", date+"add_on_price.Parking", "12", date+"door_staff", "leeds@example.org").
+		is(200, "This date changes", "Own tax rate", "Parking").confirm()
+	b.form(gala+"/edit/dates").send(date+"on_sale", "2040-12-01T10:00").is(200, "This date changes", "Own on-sale").confirm()
 	// Renaming a price category or an add-on keeps the date's prices.
 	b.form(gala+"/edit/prices").send("tiers[stalls].name", "Floor").confirm()
 	b.form(gala+"/edit/checkout").send("add_ons[parking].name", "Car park").confirm()
@@ -93,7 +94,7 @@ func TestADateHasItsOwnSettings(t *testing.T) {
 	b.stranger().await("/e/gala/dates", "General sale from", "1 December 2040, 10:00")
 	steward.get(gala + "/guests").want(200)
 	steward.get(atBarn+"/guests").want(403, "not among the door staff")
-	b.get(gala+"/edit/details").want(200, "Own tax rate 9 %").lacks(`<details class="more" open`)
+	b.get(gala+"/edit/dates").want(200, "Leeds, Barn · Own prices")
 }
 
 func TestADraftDateGetsTheURLOfItsDayAndCity(t *testing.T) {
@@ -102,8 +103,9 @@ func TestADraftDateGetsTheURLOfItsDayAndCity(t *testing.T) {
 	b.form("/dashboard/new").send("title", "Spring", "starts", "2041-03-01T20:00", "venue.time_zone", "Europe/Berlin", "venue.name", "Hall",
 		"seating.template", "tour").saved()
 	const first = "/dashboard/events/spring-2041-03-01-2000"
-	date := "dates[spring-2041-03-08-2000]."
-	b.form(first+"/edit/details").send(date+"starts", "2041-03-05T19:00", date+"venue.name", "Palladium", date+"venue.city", "Köln").saved()
+	b.form(first+"/edit/dates").send("dates[spring-2041-03-08-2000].day", "2041-03-05", "dates[spring-2041-03-08-2000].time", "19:00").saved()
+	date := "dates[spring-2041-03-05-1900]."
+	b.form("/dashboard/events/spring-2041-03-05-1900/edit/date").send(date+"venue.name", "Palladium", date+"venue.city", "Köln").saved()
 	b.get(first+"/dates").want(200, "spring-2041-03-05-1900-koln", "spring-2041-03-15-2000").lacks("spring-2041-03-08-2000")
 
 	// The template's waiting room has no times, so the organizer opens it, and then the sale.
@@ -194,7 +196,7 @@ func TestTheChecksCompareTheTimesOfEveryDraftWithToday(t *testing.T) {
 		"seating.template", "tour").saved()
 	const first = "/dashboard/events/spring-2041-03-01-2000"
 	b.get(first + "/edit/publish").want(200).lacks("has passed")
-	b.form(first+"/edit/details").send("dates[spring-2041-03-08-2000].on_sale", "2020-01-10T10:00").saved()
+	b.form(first+"/edit/dates").send("dates[spring-2041-03-08-2000].on_sale", "2020-01-10T10:00").saved()
 	b.get(first+"/edit/publish").want(200, "8 March 2041", "“General sale” opens on", "2020", "which has passed")
 	b.form(first+"/edit/prices").send("add", "price_steps").
 		send("price_steps[#1].name", "Early bird", "price_steps[#1].tier", "stalls", "price_steps[#1].price", "9",

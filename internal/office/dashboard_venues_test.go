@@ -20,7 +20,7 @@ func newTour(t *testing.T) *browser {
 	t.Parallel()
 	b := newSite(t).as(holdfast.RoleOwner)
 	addDates(b)
-	b.form(gala+"/edit/details").send("dates["+secondDate+"].venue.name", "Barn", "dates["+secondDate+"].venue.city", "Leeds").confirm()
+	b.form(settingsOfSecondDate).send("dates["+secondDate+"].venue.name", "Barn", "dates["+secondDate+"].venue.city", "Leeds").confirm()
 	return b
 }
 
@@ -63,7 +63,7 @@ func TestADatePicksASavedVenue(t *testing.T) {
 	}
 	b.get(venues).want(200, "Cable Hall").lacks("cable-hall-2")
 	b.openPlan(venues+"/plan?venue=cable-hall").addStanding("Admission", 70).save()
-	b.form(gala+"/edit/details").send("dates["+thirdDate+"].venue.pick", "cable-hall/Standard").
+	b.form(gala+"/edit/dates").send("dates["+thirdDate+"].venue.pick", "cable-hall/Standard").
 		is(200, "This date changes", "Helsinki, Cable Hall", "set its price").confirm()
 	b.wantOfDates("capacity", capacityOf, "[20 20 70]")
 	b.wantOfDates("zones", func(e view.Event) any { return e.Spec.TimeZone.Name }, "[Europe/Berlin Europe/Berlin Europe/Helsinki]")

@@ -204,6 +204,7 @@ func (tr *trial) tryCommand(kind command.Kind) {
 		}
 		if put, ok := cmd.(*command.PutShow); ok { // see TestAnEditCannotReachAnotherOrganization of eventplan
 			put.Show = put.Show.Only(nil)
+			put.Show.Classes = nil
 			put.Events = nil
 		}
 		if put, ok := cmd.(*command.PutImport); ok { // only a first part names its dates
@@ -213,6 +214,7 @@ func (tr *trial) tryCommand(kind command.Kind) {
 		}
 		if assign, ok := cmd.(*command.AssignDates); ok { // random overrides would not fit a tenant's description
 			assign.Show = assign.Show.Only([]eventspec.Date{{Name: "another-date"}})
+			assign.Show.Classes = nil
 		}
 		naming := func(t *tenant) command.Command {
 			tr.aimAt(t, kind.String(), kind.Roles(), cmd)

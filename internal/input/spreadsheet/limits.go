@@ -79,7 +79,7 @@ func (t *tally) err() error {
 // MemoryBytes estimates what it takes to read a file and to keep its texts. It is 0 for a workbook that Open refuses at
 // once.
 func MemoryBytes(data []byte) int64 {
-	if !isWorkbook(data) {
+	if !IsWorkbook(data) {
 		return utf8BytesMax * int64(len(data))
 	}
 	book, err := openWorkbook(data)

@@ -36,6 +36,9 @@ type Options struct {
 	IsData func(Row) bool
 	// RowsMax refuses a file with far more rows before any is parsed. The caller still counts the rows that it takes.
 	RowsMax int
+	// MayBePasted is for a text that may be copied from cells or from a page. Nothing has put quotes around its commas and
+	// quotes, so a comma is the least likely separator, and a quote inside a cell is part of it.
+	MayBePasted bool
 }
 
 // Table is the part of a file from its headings down. It is not safe for concurrent use.
@@ -98,12 +101,12 @@ func sheetsOf(data []byte, options Options) ([]sheet, error) {
 		return nil, err
 	case len(data) > BytesMax:
 		return nil, errBytes
-	case isWorkbook(data):
+	case IsWorkbook(data):
 		return worksheetsOf(data, rowsMax)
 	case bytes.HasPrefix(data, []byte("\xD0\xCF\x11\xE0")):
 		return nil, errors.New("this is an XLS workbook, or one with a password: " + saveAgain)
 	}
-	return textFile{data, encoding}.sheets(rowsMax)
+	return textFile{data, encoding, options.MayBePasted}.sheets(rowsMax)
 }
 
 const saveAgain = `save it as XLSX or as "CSV UTF-8"`

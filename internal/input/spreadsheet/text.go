@@ -31,8 +31,9 @@ const (
 var separatorLine = regexp.MustCompile(`^"?sep=([,;\t|])"?[,;\t]*\r?\n`)
 
 type textFile struct {
-	data     []byte
-	encoding encoding.Encoding
+	data        []byte
+	encoding    encoding.Encoding
+	mayBePasted bool
 }
 
 // open returns the text in UTF-8. Each of its lines ends in a line feed.
@@ -72,6 +73,10 @@ func (f textFile) sheets(rowsMax int) (sheets []sheet, _ error) {
 		return []sheet{{rows: f.rows(match[1][0], 1)}}, f.measure(string(match[1]), rowsMax)
 	}
 	likely := likelySeparators(head)
+	hasCommonRival := len(likely) > 1 && 2*bytes.Count(head, likely[1:2]) >= bytes.Count(head, []byte("\n"))
+	if f.mayBePasted && likely[0] == ',' && hasCommonRival {
+		likely = append(likely[1:], ',')
+	}
 	for _, separator := range likely {
 		sheets = append(sheets, sheet{rows: f.rows(separator, 0)})
 	}
@@ -158,6 +163,7 @@ func (f textFile) rows(separator byte, skipped int) iter.Seq2[Row, error] {
 		lines.Comma = rune(separator)
 		lines.FieldsPerRecord = -1
 		lines.ReuseRecord = true
+		lines.LazyQuotes = f.mayBePasted
 		lines.TrimLeadingSpace = separator != '\t' // it would take tabs too
 		var row Row
 		for {

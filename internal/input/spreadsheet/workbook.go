@@ -25,7 +25,8 @@ var (
 		BytesMax>>20, packingMax)
 )
 
-func isWorkbook(data []byte) bool { return bytes.HasPrefix(data, []byte("PK\x03\x04")) }
+// IsWorkbook tells a workbook from a text.
+func IsWorkbook(data []byte) bool { return bytes.HasPrefix(data, []byte("PK\x03\x04")) }
 
 type workbook struct {
 	parts         map[string]*zip.File // by their paths in lower case

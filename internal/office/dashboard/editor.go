@@ -42,6 +42,8 @@ type editor struct {
 	Legend      []legendEntry
 	Groups      []organizer.CodeGroup
 	NewCodes    *newCodes
+	// FixtureNotes say what a fixture list has done to the table of dates.
+	FixtureNotes []string
 
 	surprises []string         // in an uploaded plan
 	dates     []eventspec.Date // of the stored file
@@ -65,9 +67,6 @@ func (req *request) Steps() (links []stepLink) {
 		last.Title = "Publish"
 	}
 	links = append(links, last)
-	if req.Event.Spec.Details.Show != "" && !req.Event.Spec.IsSeason() {
-		links = append(links, stepLink{Path: eventform.DateTexts.Path, Title: eventform.DateTexts.Title})
-	}
 	if req.IsShow() {
 		links = append(links, stepLink{Path: eventform.Seasons.Path, Title: eventform.Seasons.Title})
 	}
@@ -81,6 +80,7 @@ func (req *request) Steps() (links []stepLink) {
 		links[i].Current = req.URL.Path == "/events/"+req.Event.Name+"/edit/"+link.Path ||
 			link.Path == cmp.Or(req.PathValue("step"), req.firstStep().Path) &&
 				req.Pattern == "GET /events/{event}/edit" ||
+			link.Path == eventform.Dates.Path && req.PathValue("step") == eventform.OneDate.Path ||
 			link.Path == eventform.SeatingPlan.Path && slices.Contains([]string{eventform.ReplaceSeatingPlan.Path, eventform.Seats.Path}, req.PathValue("step"))
 	}
 	return links
@@ -105,14 +105,17 @@ func (req *request) IsDraft() bool {
 
 func (d *Dashboard) editStep(req *request) error {
 	steps := append(slices.Clip(eventform.Steps), eventform.ReplaceSeatingPlan, eventform.Seats, eventform.Website,
-		eventform.DateTexts, eventform.Seasons)
+		eventform.OneDate, eventform.Seasons)
 	path := cmp.Or(req.PathValue("step"), req.firstStep().Path)
 	at := slices.IndexFunc(steps, func(s *eventform.Step) bool { return s.Path == path })
 	if at < 0 {
 		return apierror.NotFound("page of the editor")
 	}
 	switch steps[at] {
-	case eventform.Details:
+	case eventform.Dates:
+		readAhead(req, organizer.ListVenues, organizer.None{})
+		readAhead(req, pagedata.Dates, req.eventRef())
+	case eventform.Details, eventform.OneDate:
 		readAhead(req, organizer.ListVenues, organizer.None{})
 		readAhead(req, organizer.ListUsers, wholeTeam)
 	case eventform.Prices:
@@ -127,18 +130,19 @@ func (d *Dashboard) editStep(req *request) error {
 	if err != nil {
 		return err
 	}
-	isThisDate := func(d eventspec.Date) bool { return d.Name == req.Event.Name && !d.IsSeason() }
-	if steps[at] == eventform.DateTexts && (req.Event.IsPast() || !slices.ContainsFunc(stored.Dates, isThisDate)) {
-		return req.redirect("/edit/details", notice{Failed: true, Text: "Only a coming date of a show has texts of its own."})
+	if steps[at] == eventform.OneDate && req.Event.Spec.IsSeason() {
+		return req.redirect("/edit/seasons", notice{})
 	} else if steps[at] == eventform.Seasons && len(stored.Dates) == 0 {
-		return req.redirect("/edit/details", notice{Failed: true, Text: "A season needs a show with dates: add them here first."})
+		return req.redirect("/edit/dates", notice{Failed: true, Text: "A season needs a show with dates: add them here first."})
 	}
 	form, err := eventform.New(steps[at], stored.File, req.Event.Name)
 	if err != nil {
 		return err
 	}
-	if form.Step == eventform.Details {
+	if form.Step == eventform.Details || form.Step == eventform.OneDate {
 		err = cmp.Or(req.setSavedVenues(form, req.User.Organization), req.setTeam(form))
+	} else if form.Step == eventform.Dates {
+		err = cmp.Or(req.setSavedVenues(form, req.User.Organization), req.loadDates())
 	} else if form.Step == eventform.Allocations && !req.IsDraft() {
 		form.TickOnlyOpened()
 	}
@@ -213,8 +217,12 @@ func nextStep(req *request, saved *eventform.Step) string {
 	switch at := slices.Index(eventform.Steps, saved); {
 	case saved == eventform.ReplaceSeatingPlan:
 		return eventform.SeatingPlan.Path
+	case saved == eventform.OneDate:
+		return eventform.Dates.Path
 	case at < 0 || !req.IsDraft() || req.PostFormValue("stay") != "":
 		return saved.Path
+	case saved == eventform.Details && !req.IsShow(): // its date is among its details
+		return eventform.SeatingPlan.Path
 	case at+1 < len(eventform.Steps):
 		return eventform.Steps[at+1].Path
 	}
@@ -223,12 +231,15 @@ func nextStep(req *request, saved *eventform.Step) string {
 
 // submit handles a submitted step, and reports whether it was saved. Otherwise the page shows the form again.
 func (e *editor) submit(req *request) (saved bool) {
-	if e.Step == eventform.Details || e.Step == eventform.DateTexts || e.Step == eventform.ReplaceSeatingPlan {
+	if e.Step == eventform.Details || e.Step == eventform.OneDate || e.Step == eventform.ReplaceSeatingPlan {
 		e.readUploads(req)
 	}
 	e.read(req)
 	if list := req.PostFormValue("add"); list != "" {
 		e.Add(list)
+		return false
+	}
+	if e.Step == eventform.Dates && e.readFixtures(req) {
 		return false
 	}
 	if e.Step == eventform.Codes && e.submitAccessCodes(req) {
@@ -263,40 +274,20 @@ func (e *editor) save(req *request) (saved bool) {
 	}
 	var taken []string
 	for _, date := range req.Dates {
-		isListed := slices.ContainsFunc(e.dates, func(d eventspec.Date) bool { return d.Name == date.Event.Name })
-		if isListed || !date.IsDraft() { // another draft may be left from a save that was interrupted
+		if e.lists(date.Event.Name) || !date.IsDraft() { // another draft may be left from a save that was interrupted
 			taken = append(taken, date.Event.Name)
 		}
 	}
-	req.forgetOutdatedNames(&file)
 	file.NameNewDates(taken) // the form has the name of every date that exists
 	var err error
 	needsReview := e.Step == eventform.ReplaceSeatingPlan || e.PicksVenue() || len(e.Notes) > 0
-	e.Review, err = req.apply(file, e.version, needsReview)
+	e.Review, err = req.applyIf(file, req.withCurrentNames(file, taken), e.version, req.accepts(needsReview))
 	if err != nil {
 		e.FailAt(req.objection(err))
 	} else if e.Review != nil {
 		e.Review.Warnings = slices.Concat(e.Review.Warnings, e.surprises, e.Notes)
 	}
 	return err == nil && e.Review == nil
-}
-
-// forgetOutdatedNames lets the drafts of a show get the URLs of their new days and cities. They are created again, so one with
-// blocked seats keeps its name, and so does one that a season lists.
-func (req *request) forgetOutdatedNames(file *eventfile.File) {
-	for i := range file.Dates {
-		d := &file.Dates[i]
-		isUntouched := func(date *request) bool {
-			e := date.Event
-			return e.Name == d.Name && date.IsDraft() && e.Total.Blocked+e.Orders+e.Holds == 0
-		}
-		listsIt := func(season eventspec.Date) bool {
-			return season.IsSeason() && !season.Season.AllDates && slices.Contains(season.Season.Season.Games, d.Name)
-		}
-		if !d.IsSeason() && file.HasOutdatedName(d) && slices.ContainsFunc(req.Dates, isUntouched) && !slices.ContainsFunc(file.Dates, listsIt) {
-			d.Name = ""
-		}
-	}
 }
 
 // read reads a submitted form, with the seats that are marked on its map.
@@ -363,14 +354,20 @@ var errSameMoment = apierror.New(http.StatusConflict, "event_changed",
 // has not confirmed exactly this one: for a published event, with side effects, or if always is set. version,
 // unless it is 0, is that from which the file was made.
 func (req *request) apply(file eventfile.File, version uint32, always bool) (*review, error) {
-	return req.applyIf(file, version, func(r *review) bool {
-		asks := always || len(req.DraftDates()) < len(req.Dates) || len(r.Warnings)+len(r.Impacts) > 0
-		return !asks || req.PostFormValue("confirm") == r.Token
-	})
+	return req.applyIf(file, nil, version, req.accepts(always))
 }
 
-// applyIf is apply for a change that isAccepted allows. That gets a review without its table.
-func (req *request) applyIf(file eventfile.File, version uint32, isAccepted func(*review) bool) (*review, error) {
+// accepts returns the rule of apply for whether a change needs no further review.
+func (req *request) accepts(always bool) func(*review) bool {
+	return func(r *review) bool {
+		asks := always || len(req.DraftDates()) < len(req.Dates) || len(r.Warnings)+len(r.Impacts) > 0
+		return !asks || req.PostFormValue("confirm") == r.Token
+	}
+}
+
+// applyIf is apply for a change that isAccepted allows. That gets a review without its table. renamed, unless it is nil, is the
+// file with new names for some drafts. It is applied instead, but the review compares each date with what it was.
+func (req *request) applyIf(file eventfile.File, renamed *eventfile.File, version uint32, isAccepted func(*review) bool) (*review, error) {
 	in, err := fileRequest(&file)
 	if err == nil {
 		err = req.loadDates()
@@ -393,8 +390,13 @@ func (req *request) applyIf(file eventfile.File, version uint32, isAccepted func
 	if plan.Action != "none" && !isAccepted(r) {
 		r.Dates = slices.DeleteFunc(plan.Dates, func(d organizer.DatePlan) bool { return d.Action == "none" })
 		r.Changes = req.changedCapacities(&file)
-		r.listChanges(req.wording(&file).Changes(plan.Changes))
+		r.listChanges(req.wording(&file).Changes(append(plan.Changes, changedURLs(&file, renamed)...)))
 		return r, nil
+	}
+	if renamed != nil {
+		if in, err = fileRequest(renamed); err != nil {
+			return nil, err
+		}
 	}
 	updated, err := organizer.UpdateEvent.Call(req.Context(), req.caller(), organizer.EventUpdate{
 		EventAction: organizer.EventAction{Event: req.Event.Name},
@@ -469,8 +471,11 @@ func (req *request) refusalOf(plan *organizer.Plan) error {
 // wording returns the names for a table of a file's changes. A date is called by its start before the change.
 func (req *request) wording(file *eventfile.File) eventform.Wording {
 	w := eventform.Wording{TimeZone: file.Spec.TimeZone.Name, Dates: map[string]string{}, Zones: map[string]string{},
-		Account: req.accountByID}
+		NewDates: map[string]string{}, Account: req.accountByID}
 	for _, date := range file.Dates {
+		if req.DateNamed(date.Name) == nil {
+			w.NewDates[date.Name] = eventform.DescribeNewDate(&date, file.Spec.Currency)
+		}
 		w.Zones[date.Name] = date.TimeZone
 		w.Dates[date.Name] = eventinfo.Start(date.Starts, cmp.Or(date.TimeZone, w.TimeZone), locale.English)
 	}

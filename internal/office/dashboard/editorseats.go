@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -46,6 +47,7 @@ func (e *editor) editSeats(req *request) (err error) {
 		return err
 	}
 	start.Drawing.EachSeat(func(name eventspec.SeatName, marks *planeditor.Marks) {
+		*marks &^= planeditor.Blocked // the date may have unblocked a seat that its plan blocks
 		if state := states[name]; state == holdfast.Blocked {
 			*marks |= planeditor.Blocked
 		} else if isTaken(state) {
@@ -55,7 +57,8 @@ func (e *editor) editSeats(req *request) (err error) {
 	return req.render("planeditor", &planPage{editor: e, Title: eventinfo.Title(&req.Event.Spec), Back: req.Base() + "/edit/seating", Start: start})
 }
 
-// saveDrawing saves a plan for the chosen dates, or asks for a review. Then it blocks and unblocks seats.
+// saveDrawing saves a plan for the chosen dates, or asks for a review. Then it blocks and unblocks seats. What is
+// blocked on all dates of the plan becomes a part of it, so that later dates get it too.
 func (e *editor) saveDrawing(req *request, d *planeditor.Drawing, plan *eventspec.Spec) (planAnswer, error) {
 	var block, unblock []eventspec.SeatName
 	d.EachSeat(func(name eventspec.SeatName, marks *planeditor.Marks) {
@@ -68,6 +71,17 @@ func (e *editor) saveDrawing(req *request, d *planeditor.Drawing, plan *eventspe
 	e.Read(req.PostForm)
 	if err := e.checkBlocks(req, block, unblock); err != nil {
 		return planAnswer{}, err
+	}
+	chosen := e.ChosenDates()
+	isLeftOut := func(date eventspec.Date) bool { return e.HasPlan(date.Name) && !slices.Contains(chosen, date.Name) }
+	var err error
+	refusal := req.draw(plan, func() {
+		if d.SetPlanBlocks(e.Spec(), !slices.ContainsFunc(e.dates, isLeftOut)) {
+			plan, err = d.Plan()
+		}
+	})
+	if refusal != nil || err != nil {
+		return planAnswer{}, cmp.Or(refusal, errDrawing(err))
 	}
 	if organization.NewSavedPlan("", plan).Version() != req.PostFormValue("version") {
 		e.Drawn = &eventform.DrawnPlan{Spec: plan, Renamed: d.Renamed()}

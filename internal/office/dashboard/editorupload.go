@@ -62,16 +62,16 @@ const planEncoding = "encoding"
 func (e *editor) readUploads(req *request) {
 	e.Image = req.kept(keptImage)
 	e.Plan = req.kept(keptPlan)
-	if req.PostForm.Has("image.remove") {
+	if req.PostForm.Has(e.ImageInput() + ".remove") {
 		e.Image = nil
 	}
-	if files := req.uploaded("image"); len(files) > 0 {
+	if files := req.uploaded(e.ImageInput()); len(files) > 0 {
 		data, err := contentOf(files[0])
 		if err == nil {
 			e.Image, err = req.fit(data)
 		}
 		if err != nil {
-			e.Fail("image", messageOf(err))
+			e.Fail(e.ImageInput(), messageOf(err))
 		}
 	}
 	if files := req.uploaded(eventform.PlanKey); len(files) > 0 {
@@ -95,7 +95,7 @@ func (req *request) ImageURL(unsaved []byte) template.URL {
 	if unsaved != nil {
 		return dataURL("image/jpeg", unsaved)
 	}
-	if req.PathValue("step") == eventform.DateTexts.Path {
+	if req.PathValue("step") == eventform.OneDate.Path {
 		return req.storedImageURL(req.Event.Spec.Details.DateImage)
 	}
 	return req.storedImageURL(req.Event.Spec.Details.Image)

@@ -3,6 +3,7 @@ package dashboard
 import (
 	"errors"
 	"fmt"
+	"mime/multipart"
 	"net/http"
 	"regexp"
 	"strings"
@@ -70,6 +71,10 @@ func (req *request) receive() (free func(), err error) {
 		return nil, apierror.New(http.StatusRequestEntityTooLarge, "too_large", fmt.Sprintf(
 			"the files have more than %d MB; nothing was changed: go back, and choose smaller ones",
 			UploadBytesMax>>20))
+	}
+	if errors.Is(err, multipart.ErrMessageTooLarge) { // go.mod has the limit of its parts
+		return nil, apierror.New(http.StatusRequestEntityTooLarge, "too_large",
+			"the form has too many fields; nothing was changed: make this change in the event file")
 	}
 	return nil, apierror.Invalid("form", "the upload was incomplete; nothing was changed: go back, and send it again")
 }

@@ -91,7 +91,7 @@ func (req *request) setHeld(allocation string, held int) error {
 		return refuse(form.Mistakes()[0].Text)
 	}
 	file.SkipDefaults = eventfile.AllDefaults()
-	review, err := req.applyIf(file, stored.Version, func(r *review) bool { return len(r.Warnings)+len(r.Impacts) == 0 })
+	review, err := req.applyIf(file, nil, stored.Version, func(r *review) bool { return len(r.Warnings)+len(r.Impacts) == 0 })
 	if review != nil {
 		return refuse(strings.Join(append(review.Warnings, "try again, or use the seat map"), "; "))
 	}

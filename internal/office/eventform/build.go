@@ -132,9 +132,15 @@ func (f *Form) write(skipped map[string]bool) object {
 	if f.isOfOnePlan() {
 		f.narrowToChosen(file)
 	}
-	for _, g := range f.groups() {
+	groups := f.groups()
+	if at := slices.IndexFunc(groups, func(g group) bool { return g.isWrittenFirst }); at > 0 {
+		groups = slices.Concat(groups[at:at+1], groups[:at], groups[at+1:])
+	}
+	for _, g := range groups {
 		if g.list == "" {
 			f.writeRow(f.rowsOf(g)[0], file, "", skipped)
+		} else if g.only != nil {
+			f.writeInPlace(g, file, skipped)
 		} else {
 			f.writeList(g, file, skipped)
 		}
@@ -158,6 +164,18 @@ func (f *Form) write(skipped map[string]bool) object {
 		f.Step.edit(f, file)
 	}
 	return file
+}
+
+// writeInPlace is writeList for a group that cannot add, remove or move entries. Other groups may write the same list.
+func (f *Form) writeInPlace(g group, file object, skipped map[string]bool) {
+	entries := file.list(g.list)
+	for _, r := range f.rowsOf(g) {
+		if r.entry != nil && !skipped[r.name] {
+			path := fmt.Sprintf("%s[%d]", g.list, r.index)
+			f.written[path] = r.name
+			f.writeRow(r, entries[r.index], path+".", skipped)
+		}
+	}
 }
 
 func (f *Form) writeList(g group, file object, skipped map[string]bool) {

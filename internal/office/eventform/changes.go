@@ -20,6 +20,7 @@ type Wording struct {
 	TimeZone string              // of the venue
 	Dates    map[string]string   // what to call each date and season of a show, by its name
 	Zones    map[string]string   // the time zone of each date that has its own, by the date's name
+	NewDates map[string]string   // what to say about each date that is added, by its name
 	Account  func(string) string // what to call a payment account, by its id; may be nil
 }
 
@@ -58,7 +59,10 @@ func (w Wording) row(c organizer.Difference, names map[string]organizer.Differen
 			return organizer.Difference{Field: Label(w.nameDate(entry)), After: removalOf(entry)}
 		}
 	}
-	if date, _, isDate := cutDate(c.Field); isDate {
+	if date, rest, isDate := cutDate(c.Field); isDate {
+		if rest == "" && w.NewDates[date] != "" {
+			return organizer.Difference{Field: Label(w.nameDate(c.Field)), After: w.NewDates[date]}
+		}
 		w.TimeZone = cmp.Or(w.Zones[date], w.TimeZone)
 	}
 	entry := entryOf(c.Field)

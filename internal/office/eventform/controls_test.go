@@ -96,10 +96,11 @@ var (
 	ends     = of("ends", at("2041-06-01 23:{n}"), at("2041-07-30 01:00"))
 )
 
-// priceOfType, ownPrice and quantityIn are in place of labels that have a name in them.
+// priceOfType, ownPrice, priceInGrid and quantityIn are in place of labels that have a name in them.
 const (
 	priceOfType = "Price of a type"
 	ownPrice    = "Own price: "
+	priceInGrid = ", Price"
 	quantityIn  = "Quantity in "
 )
 
@@ -192,8 +193,13 @@ var controls = map[string]map[string]control{
 		"Delay QR codes until (hours before the start)": count("ticket_codes.from_hours_before", 3),
 	},
 	"dates": {
-		"Starts":                 starts,
-		"Doors open":             doors,
+		"Day":                    of("_day", plain("2041-06-{n}")),
+		"Time":                   of("_time", plain("21:{n}"), plain("16:00")),
+		"Doors":                  of("_doors", plain("15:{n}"), plain("23:00")),
+		"Title":                  words("title"),
+		"Description":            words("description"),
+		"Image":                  of("image", plain("image")),
+		"Price class":            choice("price_class", map[string]any{"None": nil}),
 		"Ends":                   ends,
 		"Venue and seating plan": choice("_venue", map[string]any{"As entered here": nil}),
 		"Different venue":        words("venue.name"),
@@ -201,6 +207,10 @@ var controls = map[string]map[string]control{
 		"Address":                words("venue.address"),
 		"Time zone":              timeZone,
 		ownPrice:                 amount("prices"),
+	},
+	"price_classes": {
+		"Name":      name,
+		priceInGrid: amount("prices"),
 	},
 	"days": {
 		"Name":     name,
@@ -331,7 +341,8 @@ const lastOption = "{last}"
 
 // newRows has what a user fills in at least in a new row of each list, by label.
 var newRows = map[string]map[string]value{
-	"dates":           {"Starts": at("2041-07-{n} 20:00")},
+	"dates":           {"Day": plain("2041-07-{n}"), "Time": plain("20:00")},
+	"price_classes":   {"Name": name.values[0]},
 	"days":            {"Name": name.values[0], "Starts": at("2041-05-{n} 10:00"), "Ends": at("2041-05-{n} 22:00")},
 	"sections":        {"Name": name.values[0], "Price category": plain(lastOption), "Standing capacity": typed("9", 9)},
 	"price_types":     {"Name": name.values[0]},
@@ -380,6 +391,9 @@ func labelOf(list string, in eventform.Input, priceTypes []string) (label, key s
 		if key, ok := strings.CutPrefix(in.Label, prefix); ok {
 			return prefix, key
 		}
+	}
+	if key, ok := strings.CutSuffix(in.Label, priceInGrid); ok {
+		return priceInGrid, key
 	}
 	switch at := slices.Index(priceTypes, in.Label); {
 	case at < 0 || list != "tiers" && list != "price_steps":

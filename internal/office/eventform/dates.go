@@ -1,159 +1,208 @@
 package eventform
 
-// This file has the list of a show's dates. An event becomes a show when it gets a second date.
+// This file has the table of a show's dates. A single event is its only row, and becomes a show when it gets a second.
 
 import (
+	"cmp"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/fixturelist"
 )
 
-var dateFields = []field{
-	{key: "starts", label: "Starts", kind: dateTime},
-	{key: "doors", label: "Doors open", kind: dateTime, folded: true},
-	{key: "ends", label: "Ends", kind: dateTime, folded: true},
-}
-
-var (
-	// allDates is for a show, and furtherDates for an event with one date, whose times are fields of the event.
-	allDates = group{
+// Dates is the step for the table of dates, and for a fixture list that fills it.
+var Dates = &Step{Path: "dates", Title: "Dates", prepare: listOwnDate, edit: editDates, groups: []group{
+	{
 		title:   "Dates",
 		list:    "dates",
 		add:     "Add a date",
-		sortBy:  "starts",
-		fields:  dateFields,
-		columns: dateColumns,
-		shown:   isShow,
-		intro:   "Each date has its own seats. Blank fields use the show's settings.",
-	}
-	furtherDates = group{
-		title:   "More dates",
-		list:    "dates",
-		add:     "Add a date",
-		sortBy:  "starts",
-		fields:  dateFields,
-		columns: dateColumns,
-		shown:   func(f *Form) bool { return !isShow(f) && !f.OneOfSeveralFiles && f.stored.get("days") == nil },
-		intro:   "Does it run more than once? The dates share the seating plan, prices, codes and limits, and you edit them together.",
-	}
-)
+		sortBy:  "day",
+		isTable: true,
+		shown:   (*Form).CanHaveDates,
+		intro:   "Each date has its own seats. Leave a time blank while it is to be announced.",
+		fields: []field{
+			{key: "day", label: "Day", kind: day, get: func(f *Form, date object) string { return f.fixtureOf(date).Day }},
+			{key: "time", label: "Time", kind: clock, get: func(f *Form, date object) string { return f.fixtureOf(date).Clock }},
+			{key: "doors", label: "Doors", kind: clock, get: func(f *Form, date object) string { return f.fixtureOf(date).Doors }},
+			{key: "title", label: "Title"},
+			{key: classKey, label: "Price class", kind: choice, options: classOptions},
+			{key: "on_sale", label: "Own on-sale", kind: dateTime},
+		},
+		columns: venueColumn,
+	},
+	fixtureList,
+}}
 
-// dateColumnsMax is the number of tiers, and of add-ons, up to which each date has inputs for each.
-const dateColumnsMax = 8
+const classKey = "price_class"
 
-var doorStaff = field{key: "door_staff", label: "Door staff", kind: ticks, width: 12, options: func(f *Form) []Option {
-	return optionsOf("", f.team, strings.Clone)[1:]
-}, hint: "Invite people with the role check-in under Organization › Team."}
+// timeKeys are the times that belong to a date, or to an event that has no dates.
+var timeKeys = []string{"starts", "doors", "ends"}
 
-// SetTeam offers the email addresses of the users with the role check-in as door staff.
-func (f *Form) SetTeam(addresses []string) { f.team = addresses }
+// priceKeys are the lists of a date's own prices.
+var priceKeys = []string{"prices", "type_prices", "early_prices", "add_on_prices"}
 
-func dateColumns(f *Form) []field {
-	ownStaff := doorStaff
-	ownStaff.label = "Own door staff"
-	ownStaff.hint = ""
-	ownStaff.shown = func(f *Form, date object) bool { return len(f.team) > 0 || date.get(doorStaff.key) != nil }
-	folded := slices.Concat([]field{
-		{key: "on_sale", label: "Own on-sale", kind: dateTime, hint: "Presales and waiting rooms shift with it."},
-		{key: "venue.name", label: "Different venue", width: 3},
-		{key: "venue.city", label: "City", width: 2},
-		{key: "venue.address", label: "Address", width: 3},
-		{key: timeZone.key, label: timeZone.label, kind: choice, options: func(f *Form) []Option {
-			return append([]Option{{Text: "Same as the show"}}, zones(f)[1:]...)
-		}},
-	}, ownPrices(f), ownTaxRates(f), []field{ownStaff})
-	for i := range folded {
-		folded[i].folded = true
-	}
-	return append([]field{venueOfDate}, folded...)
+// CanHaveDates reports whether the event is a show, or can become one.
+func (f *Form) CanHaveDates() bool {
+	return f.show != nil || !f.OneOfSeveralFiles && f.stored.get("days") == nil && f.stored.get("vouchers") == nil
 }
 
-func ownTaxRates(f *Form) []field {
-	if f.stored.get("checkout") == nil {
-		return nil
-	}
-	return []field{
-		{key: "tax.percent", label: "Own tax rate", kind: percent, standIn: "0", example: f.stored.text("checkout.tax.percent")},
-		{key: "tax.fees", label: "Own tax rate for fees", kind: percent, example: "As for its tickets"},
-		{key: "tax.add_ons", label: "Own tax rate for add-ons", kind: percent, example: "As for its tickets", shown: eventHas("add_ons")},
-	}
-}
-
-// ownPrices returns the inputs for a date's prices. A date has them for the tiers of its seating plan.
-func ownPrices(f *Form) (all []field) {
-	tiersByPlan := map[string][]string{}
-	priceTypes := f.stored.names("price_types")
-	for _, tier := range f.stored.list("tiers") {
-		name := tier.text("name")
-		shown := func(f *Form, date object) bool {
-			plan := date.text("venue.plan")
-			if tiersByPlan[plan] == nil {
-				tiersByPlan[plan] = f.tiersOfPlan(plan)
-			}
-			return slices.Contains(tiersByPlan[plan], name)
-		}
-		all = append(all, field{key: "price." + name, path: []string{"prices", name}, label: "Own price: " + name, kind: price,
-			example: tier.text("price"), shown: shown})
-		if tier.get("steps") != nil {
-			all = append(all, field{key: "early_price." + name, path: []string{"early_prices", name}, label: "Own early price: " + name,
-				kind: price, shown: shown, hint: "With its own price, a date has an early price only if you enter one."})
-		}
-		for _, priceType := range priceTypes[min(1, len(priceTypes)):min(typeColumnsMax+1, len(priceTypes))] {
-			all = append(all, field{key: "type_price." + url.PathEscape(priceType) + "/" + name, path: []string{"type_prices", priceType, name},
-				label: "Own price for " + priceType + ": " + name, kind: price, shown: shown})
-		}
-	}
-	addOns := f.stored.list("add_ons")
-	for _, addOn := range addOns[:min(len(addOns), dateColumnsMax)] {
-		name := addOn.text("name")
-		all = append(all, field{key: "add_on_price." + name, path: []string{"add_on_prices", name}, label: "Own add-on price: " + name,
-			kind: price, example: addOn.text("price")})
-	}
-	return all
-}
-
-// typeColumnsMax is the number of further price types up to which each date has inputs for each.
-const typeColumnsMax = 3
-
-// tiersOfPlan returns the names of the first tiers that have seats in one of a show's plans, or in its own.
-func (f *Form) tiersOfPlan(plan string) (names []string) {
-	seats := f.spec
-	if plan != "" {
-		seats = &eventspec.Spec{Sections: f.show.Plan(plan).Sections}
-	}
-	used := seats.UsedTiers()
-	for i, t := range f.spec.Tiers {
-		if used.Has(holdfast.TierIndex(i)) && !t.AddOn && len(names) < dateColumnsMax {
-			names = append(names, t.Name)
-		}
-	}
-	return names
-}
-
-func isShow(f *Form) bool { return f.stored.get("dates") != nil }
+func isShow(f *Form) bool { return f.show != nil }
 
 func isSingle(f *Form, _ object) bool { return !isShow(f) }
 
-// joinDates makes an event's own times one of its dates, if it has got further ones. That date keeps the event's name.
-func joinDates(f *Form, file object) {
-	dates, _ := file["dates"].([]any)
-	switch {
-	case len(dates) == 0 && isShow(f) && len(f.skipped) == 0:
-		f.Fail("", "keep at least one date, or delete the draft on the Publish page")
-	case len(dates) == 0 || isShow(f):
-	case file["starts"] == nil && file["doors"] == nil && file["ends"] == nil:
-		dates[0].(object)["name"] = file["name"]
-	default:
-		own := object{"name": file["name"]}
-		for _, x := range dateFields {
-			own.set([]string{x.key}, file[x.key])
-			delete(file, x.key)
-			f.written[fmt.Sprintf("dates[%d].%s", len(dates), x.key)] = x.key
-		}
-		file["dates"] = append(dates, own)
+// venueColumn gives a tour the choice of each date's venue.
+func venueColumn(f *Form) []field {
+	isTour := slices.ContainsFunc(f.stored.list("dates"), func(date object) bool { return date.get("venue") != nil })
+	if !isTour && len(f.savedVenueOptions()) < 2 {
+		return nil
 	}
+	return []field{venueOfDate}
+}
+
+// classOptions offers the show's price classes, and the new ones that a fixture list has brought.
+func classOptions(f *Form) []Option {
+	names := f.stored.names("price_classes")
+	for _, id := range f.rows["dates"] {
+		name := f.typed[rowName("dates", id)+"."+classKey]
+		if name != "" && !slices.Contains(names, name) && len(names) <= eventspec.PriceClassesMax {
+			names = append(names, name)
+		}
+	}
+	return optionsOf("None", names, strings.Clone)
+}
+
+// listOwnDate makes the times of a single event a date with the event's name.
+func listOwnDate(file object) {
+	if file["dates"] != nil || file["days"] != nil {
+		return
+	}
+	own := object{}
+	for _, key := range timeKeys {
+		own.set([]string{key}, file[key])
+		delete(file, key)
+	}
+	if len(own) > 0 {
+		own["name"] = file["name"]
+		file["dates"] = []any{own}
+	}
+}
+
+func timesOf(date object) fixturelist.Times {
+	return fixturelist.Times{Starts: date.text("starts"), Doors: date.text("doors"), Ends: date.text("ends")}
+}
+
+// fixtureOf returns the day and the times of a stored date.
+func (f *Form) fixtureOf(date object) fixturelist.Fixture {
+	return timesOf(date).Fixture(zoneOf(date, f.stored))
+}
+
+// typedFixture returns what a row of the table says.
+func (f *Form) typedFixture(row string) fixturelist.Fixture {
+	return fixturelist.Fixture{Day: f.typed[row+".day"], Clock: f.typed[row+".time"], Doors: f.typed[row+".doors"],
+		Title: f.typed[row+".title"], Class: f.typed[row+"."+classKey]}
+}
+
+func editDates(f *Form, file object) {
+	for i, date := range file.list("dates") {
+		if path := fmt.Sprintf("dates[%d]", i); f.written[path] != "" {
+			f.writeTimes(date, path)
+		}
+	}
+	addPriceClasses(f, file)
+	pickVenues(f, file)
+	switch dates := file.list("dates"); {
+	case !isShow(f) && len(dates) > 0:
+		f.keepEventName(file)
+	case isShow(f) && len(dates) == 0 && len(f.skipped) == 0:
+		f.Fail("", "keep at least one date, or delete the draft on the Publish page")
+	}
+}
+
+// writeTimes gives a date the day and the times of its row. path is the date's in the written file.
+func (f *Form) writeTimes(date object, path string) {
+	row := f.written[path]
+	typed := f.typedFixture(row)
+	f.written[path+".starts"] = row + ".day"
+	if _, err := time.Parse(time.DateOnly, typed.Day); err == nil && typed.Clock != "" {
+		f.written[path+".starts"] = row + ".time"
+	}
+	f.written[path+".ends"] = row + ".day"
+	f.written[path+".doors"] = row + ".doors"
+	if typed.Day == "" && (typed.Clock != "" || typed.Doors != f.saved[row+".doors"] && typed.Doors != "") {
+		f.Fail(row+".day", "fill this in")
+		typed.Clock = ""
+	}
+	if f.skipped[row+".doors"] {
+		typed.Doors = ""
+	}
+	times := timesOf(date).MovedTo(typed, zoneOf(date, f.stored))
+	date.set([]string{"starts"}, text.parse(times.Starts))
+	date.set([]string{"doors"}, text.parse(times.Doors))
+	date.set([]string{"ends"}, text.parse(times.Ends))
+}
+
+// addPriceClasses adds the classes that dates name and the show lacks.
+func addPriceClasses(f *Form, file object) {
+	classes, _ := file["price_classes"].([]any)
+	var added []string
+	for i, date := range file.list("dates") {
+		name := date.text(classKey)
+		if name == "" || slices.Contains(file.names("price_classes"), name) {
+			continue
+		}
+		input := f.written[fmt.Sprintf("dates[%d].%s", i, classKey)]
+		if len(classes) == eventspec.PriceClassesMax {
+			f.Fail(input, fmt.Sprintf("a show can have %d price classes: choose one of those", eventspec.PriceClassesMax))
+			delete(date, classKey)
+			continue
+		}
+		f.written[fmt.Sprintf("price_classes[%d]", len(classes))] = input
+		classes = append(classes, object{"name": name})
+		file["price_classes"] = classes
+		added = append(added, "“"+name+"”")
+	}
+	if len(added) > 0 {
+		f.note("new price classes have the show's prices until you set theirs under Prices: " + strings.Join(added, ", "))
+	}
+}
+
+// keepEventName gives the name of a single event to one of its dates. If it has only one, and that has nothing but times, it
+// stays a single event.
+func (f *Form) keepEventName(file object) {
+	dates := file.list("dates")
+	if !slices.Contains(file.names("dates"), file.text("name")) {
+		dates[0]["name"] = file["name"]
+	}
+	for key := range dates[0] {
+		if len(dates) > 1 || key != "name" && !slices.Contains(timeKeys, key) {
+			return
+		}
+	}
+	for _, key := range timeKeys {
+		file.set([]string{key}, dates[0][key])
+		f.written[key] = f.written["dates[0]."+key]
+	}
+	delete(file, "dates")
+}
+
+// describeDate completes a row of the table.
+func (f *Form) describeDate(out *Row, r row) {
+	typed := f.typedFixture(r.name)
+	if day, err := time.Parse(time.DateOnly, typed.Day); err == nil {
+		out.Title = strings.TrimSpace(day.Format("Mon 2 Jan 2006") + " " + typed.Clock)
+	}
+	out.order = cmp.Or(typed.Day, "last") + typed.Clock
+	out.Name = r.entry.text("name")
+	out.IsChanged = slices.ContainsFunc(r.fields, func(x field) bool { return f.typed[r.prefix+x.key] != f.saved[r.prefix+x.key] })
+	var own []string
+	if venue := (eventspec.Venue{Name: r.entry.text("venue.name"), City: r.entry.text("venue.city")}).ShortName(); venue != "" {
+		own = append(own, venue)
+	}
+	if slices.ContainsFunc(priceKeys, func(key string) bool { return r.entry[key] != nil }) {
+		own = append(own, "Own prices")
+	}
+	out.Summary = strings.Join(own, " · ")
 }

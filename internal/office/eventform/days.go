@@ -49,7 +49,6 @@ var entrances = group{
 
 // editDetails makes an event with days do without a start and an end of its own. One that loses its last day gets them back.
 func editDetails(f *Form, file object) {
-	joinDates(f, file)
 	pickVenues(f, file)
 	switch before := f.stored.list("days"); {
 	case len(file.list("days")) > 0:

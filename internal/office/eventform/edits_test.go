@@ -21,7 +21,7 @@ import (
 
 var (
 	eventNames = []string{"theatre", "festival", "tour", "bare", "club"}
-	steps      = append(slices.Clone(eventform.Steps), eventform.Website)
+	steps      = append(slices.Clone(eventform.Steps), eventform.OneDate, eventform.Website)
 )
 
 func readEvent(t rapid.TB, name string) eventfile.File {
@@ -154,7 +154,7 @@ func eventsOf(file eventfile.File) []eventspec.Spec {
 
 func (p *page) lists() (all []string) {
 	for _, card := range p.cards {
-		if card.List != "" {
+		if card.Add != "" {
 			all = append(all, card.List)
 		}
 	}

@@ -36,6 +36,7 @@ const (
 	minutes // a time span; a plain number means minutes
 	hours   // an eventfile.Period; a plain number means hours
 	day
+	clock // a time of day
 	dateTime
 	saleTime // a dateTime, or a time relative to the start
 	tick
@@ -47,6 +48,8 @@ const (
 	fixed // shown, but not changed
 	imageUpload
 	planFile
+	pasted   // the lines of a table
+	listFile // a file with such lines
 )
 
 // controls says how each kind is rendered: see Input.Control. The others are one line of text.
@@ -56,6 +59,7 @@ var controls = map[kind]string{
 	sites:       "lines",
 	mail:        "email",
 	day:         "date",
+	clock:       "time",
 	dateTime:    "datetime-local",
 	saleTime:    "saletime",
 	number:      "numeric",
@@ -72,6 +76,8 @@ var controls = map[kind]string{
 	fixed:       "fixed",
 	imageUpload: "image",
 	planFile:    "file",
+	pasted:      "pasted",
+	listFile:    "listfile",
 }
 
 const (

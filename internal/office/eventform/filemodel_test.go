@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 )
 
@@ -110,7 +111,7 @@ type fileModel struct {
 }
 
 // referencedLists are those whose entries are named elsewhere in a file.
-var referencedLists = []string{"tiers", "sections", "price_types", "allocations", "add_ons", "days"}
+var referencedLists = []string{"tiers", "sections", "price_types", "allocations", "add_ons", "days", "price_classes"}
 
 // namedLists are those whose entries get their old name as an id when they are first renamed.
 var namedLists = []string{"sections", "days", "entrances"}
@@ -133,6 +134,15 @@ func newFileModel(stored block) *fileModel {
 		}
 		if phase["ballot"] != nil {
 			phase["_is_ballot"] = true
+		}
+	}
+	for _, date := range entries(file, "dates") {
+		day, clock, _ := strings.Cut(text(date["starts"]), " ")
+		_, doors, _ := strings.Cut(text(date["doors"]), " ")
+		for key, value := range map[string]string{"_day": day, "_time": clock, "_doors": doors} {
+			if value != "" {
+				date[key] = value
+			}
 		}
 	}
 	for _, list := range namedLists {
@@ -188,8 +198,12 @@ func (m *fileModel) save(step *eventform.Step) {
 	switch step {
 	case eventform.Details:
 		m.saveVenues()
-		m.saveDates()
 		m.saveDays()
+	case eventform.Dates:
+		m.saveVenues()
+		m.saveDates()
+	case eventform.OneDate:
+		m.saveVenues()
 	case eventform.Allocations:
 		m.saveAllocations()
 	case eventform.Phases:
@@ -249,24 +263,70 @@ func (m *fileModel) saveVenues() {
 	}
 }
 
-func (m *fileModel) saveDates() {
-	m.sort("dates", "starts")
-	dates := entries(m.file, "dates")
-	if m.stored["dates"] != nil || len(dates) == 0 {
-		m.isRefused = m.isRefused || m.stored["dates"] != nil && len(dates) == 0
+// listOwnDate makes the times of a single event a date, as the table of dates shows them.
+func listOwnDate(file block) {
+	if file["dates"] == nil && file["days"] == nil && file["starts"] != nil {
+		own := block{"name": file["name"]}
+		for _, key := range []string{"starts", "doors", "ends"} {
+			put(own, []string{key}, file[key])
+			delete(file, key)
+		}
+		setEntries(file, "dates", []block{own})
+	}
+	file["_is_show"] = len(entries(file, "dates")) > 1 || file["dates"] != nil && entries(file, "dates")[0]["name"] != file["name"]
+}
+
+// saveTimes gives a date the day and the times of its row. Its end moves with its start.
+func (m *fileModel) saveTimes(date block) {
+	const layout = "2006-01-02 15:04"
+	day := text(date["_day"])
+	clock := text(date["_time"])
+	oldDay, oldClock, _ := strings.Cut(text(date["starts"]), " ")
+	m.isRefused = m.isRefused || day == "" && clock+text(date["_doors"]) != ""
+	moves := day != oldDay || clock != oldClock
+	delete(date, "starts")
+	delete(date, "doors")
+	if day == "" {
 		return
 	}
-	own := block{}
-	for _, key := range []string{"starts", "doors", "ends"} {
-		put(own, []string{key}, m.file[key])
-		delete(m.file, key)
+	date["starts"] = strings.TrimSpace(day + " " + clock)
+	if date["_doors"] != nil {
+		date["doors"] = day + " " + text(date["_doors"])
 	}
-	if len(own) == 0 {
-		own = dates[0]
-	} else {
-		setEntries(m.file, "dates", append(dates, own))
+	if clock == "" || oldClock == "" {
+		clock = "00:00"
+		oldClock = "00:00"
 	}
-	own["name"] = m.file["name"]
+	before, errBefore := time.Parse(layout, oldDay+" "+oldClock)
+	after, errAfter := time.Parse(layout, day+" "+clock)
+	ends, err := time.Parse(layout, text(date["ends"]))
+	if instant, errInstant := time.Parse(time.RFC3339, text(date["ends"])); errInstant == nil {
+		ends, err = time.Parse(layout, timezone.In(instant.UnixMilli(), text(get(m.file, "venue.time_zone"))).Format(layout))
+	}
+	if cmp.Or(err, errBefore, errAfter) == nil && moves {
+		date["ends"] = ends.Add(after.Sub(before)).Format(layout)
+	}
+}
+
+func (m *fileModel) saveDates() {
+	for _, date := range entries(m.file, "dates") {
+		m.saveTimes(date)
+	}
+	m.sort("dates", "starts")
+	dates := entries(m.file, "dates")
+	if m.file["_is_show"] == true || len(dates) == 0 {
+		m.isRefused = m.isRefused || m.file["_is_show"] == true && len(dates) == 0
+		return
+	}
+	if !slices.ContainsFunc(dates, func(date block) bool { return date["name"] == m.file["name"] }) {
+		dates[0]["name"] = m.file["name"]
+	}
+	if own := dates[0]; len(dates) == 1 && own["title"] == nil && own["_venue"] == nil {
+		for _, key := range []string{"starts", "doors", "ends"} {
+			put(m.file, []string{key}, own[key])
+		}
+		delete(m.file, "dates")
+	}
 }
 
 func (m *fileModel) saveDays() {

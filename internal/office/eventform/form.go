@@ -51,6 +51,7 @@ type Form struct {
 	readPlan     func(slug, name string) (*eventfile.Plan, error)
 	changesPlans bool                         // the last file that was written has a new seating plan
 	opened       *eventspec.Date              // the date of show whose editor this is
+	openedName   string                       // of that date, even if the show does not list it
 	renamed      map[string]map[string]string // for each list of the last file that was written, its entries' new names by their old
 	saved, typed map[string]string
 	rows         map[string][]string // for each list, the ids of its rows
@@ -85,7 +86,7 @@ func idKey(list, name string) string { return "id:" + rowName(list, name) }
 // about seats shows that date's seating plan.
 func New(step *Step, stored eventfile.File, date string) (*Form, error) {
 	stored.Spec = stored.Spec.WithoutRemoved()
-	f := &Form{Step: step}
+	f := &Form{Step: step, openedName: date}
 	if !step.hasSeasons {
 		stored = f.setSeasonsAside(stored)
 	}
@@ -95,8 +96,6 @@ func New(step *Step, stored eventfile.File, date string) (*Form, error) {
 	}
 	if f.isOfOnePlan() {
 		stored = f.fileOfPlan()
-	} else if step == DateTexts {
-		stored = f.withTextsOfOpened(stored)
 	}
 	stored.Spec = stored.Spec.WithKeptIDs(nil) // a date's own plan is stored as it was written
 	file, err := objectOf(stored.Describe())
@@ -124,6 +123,7 @@ func (f *Form) fill(file object) *Form {
 		}
 	}
 	for _, g := range f.groups() {
+		delete(f.rows, g.list) // several groups can share a list
 		for _, entry := range file.list(g.list) {
 			f.rows[g.list] = append(f.rows[g.list], g.id(entry))
 		}
@@ -193,6 +193,9 @@ func (f *Form) rowsOf(g group) (rows []row) {
 		rows = append(rows, r)
 	}
 	for i, r := range rows {
+		if g.only != nil && !g.only(f, r.entry) {
+			continue
+		}
 		rows[i].fields = slices.DeleteFunc(slices.Clone(all), func(x field) bool {
 			return x.shown != nil && !x.shown(f, r.entry)
 		})
@@ -294,8 +297,12 @@ func (f *Form) readRows(list string, ids []string) {
 
 // addRow adds a row that is not stored. If the list has too many of those, it fails the form and returns false.
 func (f *Form) addRow(list, id string) bool {
-	if len(f.rows[list]) >= len(f.stored.list(list))+newRowsMax {
-		f.Fail("", fmt.Sprintf("add at most %d entries to a list at a time: save these, and then add more", newRowsMax))
+	most := newRowsMax
+	if list == "dates" {
+		most = eventspec.DatesMax
+	}
+	if len(f.rows[list]) >= len(f.stored.list(list))+most {
+		f.Fail("", fmt.Sprintf("add at most %d entries to a list at a time: save these, and then add more", most))
 		return false
 	}
 	f.rows[list] = append(f.rows[list], id)
@@ -309,6 +316,9 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 	for _, x := range r.fields {
 		name := r.prefix + x.key
 		mine := strings.TrimSpace(strings.ReplaceAll(strings.Join(posted[name], "\n"), "\r\n", "\n"))
+		if x.kind == pasted { // an empty first cell counts, and messages have the numbers of its lines
+			mine = strings.TrimRight(strings.ReplaceAll(posted.Get(name), "\r\n", "\n"), " \t\n")
+		}
 		if x.kind == saleTime {
 			mine = f.readSaleTime(name, mine, posted, loaded[name])
 		}
@@ -323,7 +333,7 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 			} else if posted.Has(name + removeKey) {
 				mine = ""
 			}
-		case x.kind == fixed, x.kind == planFile:
+		case x.kind == fixed, x.kind == planFile, x.kind == listFile:
 			continue
 		case posted.Has(name):
 		case x.kind != tick && x.kind != block && x.kind != ticks, !posted.Has("saved"), !wasShown:
@@ -378,7 +388,7 @@ func (f *Form) passedName(x field, typed string, loaded map[string]string) strin
 // Add adds an empty row to one of the form's lists.
 func (f *Form) Add(list string) {
 	for _, g := range f.groups() {
-		if g.list != list || list == "" {
+		if g.list != list || g.add == "" {
 			continue
 		}
 		names := []string{""}

@@ -26,7 +26,7 @@ func settingIn(parent, path string) field {
 	}
 	for _, prices := range []string{"type_prices", "early_prices", "add_on_prices"} {
 		if names, ok := strings.CutPrefix(path, prices+"."); ok {
-			return field{label: settings()[prices].label + ": " + names, kind: price}
+			return field{label: settings()[parent+prices].label + ": " + names, kind: price}
 		}
 	}
 	key, rest, isList := strings.Cut(path, "[")

@@ -85,8 +85,9 @@ func TestADateKeepsAPriceForWhichItHasNoInput(t *testing.T) {
 	for i := range dateColumnsMax + 1 {
 		tiers += fmt.Sprintf("{name: t%d, price: 10, quantity: 5},", i+1)
 	}
-	f := formOf(t, Details, "tiers: ["+tiers+`], dates: [{name: may, starts: 2091-05-02 21:00},
+	f := formOf(t, OneDate, "tiers: ["+tiers+`], dates: [{name: may, starts: 2091-05-02 21:00},
   {name: june, starts: 2091-06-02 21:00, prices: {t9: 19}}]`)
+	f.openedName = "june"
 	f.Read(url.Values{"dates[june].price.t8": {"18"}, "dates[june].price.t9": {"1"}})
 	file, ok := f.Build()
 	if !ok {

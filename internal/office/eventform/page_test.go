@@ -73,6 +73,9 @@ func openPage(t rapid.TB, step *eventform.Step, stored eventfile.File, numbers *
 	var file block
 	must(t, described.Encode(stored.Describe()))
 	must(t, described.Decode(&file))
+	if step == eventform.Dates {
+		listOwnDate(file)
+	}
 	p := &page{TB: t, step: step, stored: stored, numbers: numbers, model: &fileModel{stored: file}}
 	p.show(p.newForm())
 	return p.fresh()
@@ -88,6 +91,9 @@ func (p *page) fresh() *page {
 	for _, card := range p.cards {
 		for i, row := range card.Rows {
 			next.entries[row.Anchor] = next.model.file
+			if card.List == "dates" { // they are sorted, or only one is shown
+				i = slices.IndexFunc(entries(next.model.file, card.List), func(date block) bool { return date["name"] == row.ID })
+			}
 			if card.List != "" {
 				next.entries[row.Anchor] = entries(next.model.file, card.List)[i]
 			}
@@ -107,7 +113,12 @@ func datesOnOwnPlan(file eventfile.File) (names []string) {
 }
 
 func (p *page) newForm() *eventform.Form {
-	form, err := eventform.New(p.step, p.stored, cmp.Or(datesOnOwnPlan(p.stored)...))
+	opened := cmp.Or(datesOnOwnPlan(p.stored)...)
+	hasOwnAddress := func(d eventspec.Date) bool { return d.Venue.Name != "" && d.Plan == "" }
+	if at := slices.IndexFunc(p.stored.Dates, hasOwnAddress); at >= 0 && p.step == eventform.OneDate {
+		opened = p.stored.Dates[at].Name
+	}
+	form, err := eventform.New(p.step, p.stored, opened)
 	must(p, err)
 	form.Accounts = []eventform.Option{{Value: "acct_one", Text: "First"}, {Value: "acct_two", Text: "Second"}}
 	form.SetVenues([]organizer.Venue{barn}, nil)
@@ -159,7 +170,7 @@ func addInput(posted url.Values, in eventform.Input) {
 		return values
 	}
 	switch in.Control {
-	case "fixed", "image", "file":
+	case "fixed", "image", "file", "listfile":
 	case "tick":
 		if in.Value != "" {
 			posted.Set(in.Name, "yes")
@@ -184,7 +195,7 @@ func addInput(posted url.Values, in eventform.Input) {
 }
 
 // testedWithSales matches the controls that the dashboard's tests try, because the model of the file does not know their effects.
-var testedWithSales = regexp.MustCompile(`^(Own (on-sale|tax rate|early price|price for|add-on price|door staff)|Dates$)`)
+var testedWithSales = regexp.MustCompile(`^(Own (on-sale|tax rate|early price|price for|add-on price|door staff)|(Dates|List|Or a file|Home team|03/04 means)$)`)
 
 // places returns the inputs that have not been edited.
 func (p *page) places() (all []place) {
@@ -196,6 +207,9 @@ func (p *page) places() (all []place) {
 		for _, row := range card.Rows {
 			for _, in := range row.Inputs {
 				if in.Control == "fixed" || p.touched[in.Name] || in.Label == "New price type" || testedWithSales.MatchString(in.Label) {
+					continue
+				}
+				if in.InGrid && !strings.HasSuffix(in.Label, priceInGrid) { // the dashboard's tests try the columns of price types
 					continue
 				}
 				label, key := labelOf(card.List, in, priceTypes)
@@ -281,7 +295,7 @@ func (p *page) enter(in eventform.Input, typed string) {
 	case in.Control == "image" && typed != "":
 		p.image = photo()
 	case in.Control == "image":
-		p.posted.Set("image.remove", "on")
+		p.posted.Set(in.Name+".remove", "on")
 	case typed == "" && (in.Control == "tick" || in.Control == "ticks"):
 	case in.Control == "tick":
 		p.posted.Set(in.Name, "yes")

@@ -67,4 +67,5 @@ func editPrices(f *Form, file object) {
 	delete(file, priceSteps)
 	promoteFirstType(file)
 	checkTicketTypes(f, file)
+	checkRemovedClasses(f, file)
 }

@@ -35,7 +35,7 @@ func parseGala(t *testing.T, text string) eventfile.File {
 
 // submit loads a step's page from one file, types pairs of a name and a value, and sends it when the stored file is another.
 func submit(step *Step, loaded, stored eventfile.File, inputs ...string) *Form {
-	page, _ := New(step, loaded, "")
+	page, _ := New(step, loaded, "first")
 	posted := url.Values{"saved": {page.Saved()}}
 	for name, value := range page.typed {
 		posted.Set(name, value)
@@ -46,7 +46,7 @@ func submit(step *Step, loaded, stored eventfile.File, inputs ...string) *Form {
 	for i := 0; i < len(inputs); i += 2 {
 		posted.Set(inputs[i], inputs[i+1])
 	}
-	f, _ := New(step, stored, "")
+	f, _ := New(step, stored, "first")
 	f.Read(posted)
 	return f
 }
@@ -136,7 +136,7 @@ func TestAColleagueSwapsTheNamesOfEntriesWithIDs(t *testing.T) {
 	for step, edit := range map[*Step][]string{
 		Checkout:    {"entrances[Gate].admits", "Gold"},
 		Allocations: {"allocations[press].standing:Gold", "2"},
-		Details:     {"dates[first].price.Gold", "70"},
+		OneDate:     {"dates[first].price.Gold", "70"},
 	} {
 		if submit(step, loaded, loaded, edit...).Failed() || submit(step, loaded, stored).Failed() {
 			t.Errorf("%v: a mistake without the swap or without the edit, want none", edit)

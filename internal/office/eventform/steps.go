@@ -45,6 +45,12 @@ type group struct {
 	key     string // the field that identifies an entry; empty means its id, or else its name
 	sortBy  string // the field by which entries are sorted, if any
 	columns func(*Form) []field
+	// only, if set, says which entries have inputs. The form can then neither add nor remove any.
+	only func(f *Form, entry object) bool
+	// isTable shows each entry as one line of a table.
+	isTable bool
+	// isWrittenFirst is for a list whose fields have the stored names of other lists' entries in their paths.
+	isWrittenFirst bool
 	// first has the names of the entries that the button adds to an empty list.
 	first []string
 	// refs are the paths at which the file names an entry, so that they follow a new name. See rename.
@@ -63,6 +69,8 @@ type field struct {
 	options    func(*Form) []Option
 	// path, if set, is the path in place of key, for one that has names. Those follow its first step.
 	path []string
+	// cell, if set, puts the field into its entry's grid.
+	cell cell
 	// folded puts the field of a list's entry behind that entry's summary.
 	folded bool
 	// shown, if set, says whether the form has the field. entry is the stored entry of the list, or nil.
@@ -79,7 +87,7 @@ type field struct {
 }
 
 // Steps are the pages that edit an existing event, in the order in which a new one is set up.
-var Steps = []*Step{Details, SeatingPlan, Prices, Allocations, Phases, Codes, Checkout}
+var Steps = []*Step{Details, Dates, SeatingPlan, Prices, Allocations, Phases, Codes, Checkout}
 
 var (
 	title     = field{key: "title", label: "Title", width: 12}
@@ -105,7 +113,7 @@ var Create = &Step{Path: "new", Title: "New event", edit: setUpNewEvent, groups:
 
 // Details is the step for what buyers read about the event.
 var Details = &Step{Path: "details", Title: "Details", edit: editDetails,
-	InShow: "These are the show's. A date has its own times, and can have its own venue, prices, tax rate, on-sale and door staff.",
+	InShow: "These are the show's. Under Dates, a date has its own times, and can have its own title, venue, prices and more.",
 	groups: []group{
 		{title: "About the event", fields: []field{
 			title,
@@ -123,8 +131,6 @@ var Details = &Step{Path: "details", Title: "Details", edit: editDetails,
 			{key: "venue.name", label: "Venue", width: 3}, {key: "venue.city", label: "City", width: 2},
 			{key: "venue.address", label: "Address", width: 3}, timeZone,
 		}},
-		allDates,
-		furtherDates,
 		days,
 		{title: "Contact for buyers", fields: []field{
 			{key: "contact.name", label: "Organizer", width: 6},
@@ -177,7 +183,7 @@ var ReplaceSeatingPlan = &Step{Path: "plan", Title: "Seating plan", edit: setSea
 
 // Prices is the step for prices, fees, tax and the payment account.
 var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edit: editPrices,
-	InShow: "These apply to every date, apart from the prices and tax rates that a date has of its own under Details.",
+	InShow: "These apply to every date, apart from the prices and tax rates that a date has from its price class or of its own.",
 	groups: []group{
 		{title: "Price types (concessions)", folded: true, list: "price_types", add: "Add a price type", first: []string{"Adult", "Child"},
 			intro:     "Such as adult, child or student. Each adds a price field above, and buyers choose one per ticket.",
@@ -188,6 +194,7 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 			}},
 		ticketTypes,
 		priceCategories,
+		priceClasses,
 		{
 			title:   "Early bird prices",
 			folded:  true,
@@ -265,7 +272,7 @@ var Allocations = &Step{Path: "allocations", Title: "Allocations", finish: alloc
 
 // Phases is the step for the phases of the sale, with their waiting rooms and ballots.
 var Phases = &Step{Path: "phases", Title: "Sale phases", prepare: hideDefaultBeacons, edit: editPhases,
-	InShow: "These apply to every date. For a date with its own on-sale under Details, they all shift with it.",
+	InShow: "These apply to every date. For a date with its own on-sale under Dates, they all shift with it.",
 	groups: []group{
 		{title: "Phases", list: "phases", add: "Add a phase", sortBy: "opens",
 			intro: "Who may buy, and when. Phases, such as a presale, open and close automatically. Without any, you open the sale manually.",
@@ -399,7 +406,7 @@ var Website = &Step{Path: "website", Title: "Your website", groups: []group{
 
 // Checkout is the step for limits, transferring and returning tickets, add-ons and questions.
 var Checkout = &Step{Path: "checkout", Title: "Checkout",
-	InShow: "These apply to every date. Each has the whole stock of an add-on, and can have its own price under Details.",
+	InShow: "These apply to every date. Each has the whole stock of an add-on, and can have its own price under Dates.",
 	groups: []group{
 		{title: "Limits", fields: []field{
 			{key: "rules.seats_per_hold", label: "Tickets per order", kind: number,

@@ -19,6 +19,8 @@ type Card struct {
 	Button       string // text of its own button, if it has one
 	List, Add    string // the list's name, and the text of the button that adds a row; empty without a list
 	Rows         []Row  // one, if there is no list
+	IsTable      bool
+	IsFixed      bool // rows can be neither added nor removed
 }
 
 // Row is the inputs of one entry of a list.
@@ -34,6 +36,12 @@ type Row struct {
 	Summary   string
 	HasFolded bool
 	IsOpen    bool
+	Grid      *Grid // nil unless some inputs are in one
+	// Name and IsChanged are for a row of a table. Name is empty if it is not stored.
+	Name      string
+	IsChanged bool
+
+	order string // by which a table is sorted
 }
 
 // Input is one control.
@@ -46,7 +54,10 @@ type Input struct {
 	Options              []Option
 	Error                string
 	Focus, Folded        bool
+	InGrid               bool
 	Distance             *Distance // only for the control saletime
+
+	cell cell
 }
 
 // Mistake is one line of the summary above a form. Anchor and Label are empty if it belongs to no input.
@@ -61,8 +72,12 @@ func anchor(name string) string {
 func (f *Form) Cards() []Card {
 	var common, foldable []Card
 	for _, g := range f.groups() {
-		card := Card{Title: g.title, Intro: g.intro, Foldable: g.folded, Button: g.button, List: g.list, Add: g.add}
+		card := Card{Title: g.title, Intro: g.intro, Foldable: g.folded, Button: g.button, List: g.list, Add: g.add,
+			IsTable: g.isTable, IsFixed: g.only != nil}
 		for _, r := range f.rowsOf(g) {
+			if card.IsFixed && len(r.fields) == 0 {
+				continue
+			}
 			out := Row{
 				ID:     r.id,
 				Anchor: anchor(r.name),
@@ -80,15 +95,29 @@ func (f *Form) Cards() []Card {
 				}
 			}
 			out.IsOpen = out.IsOpen || r.entry == nil
+			out.Grid = gridOf(out.Inputs)
+			if g.isTable {
+				f.describeDate(&out, r)
+			}
 			card.Rows = append(card.Rows, out)
 		}
+		slices.SortStableFunc(card.Rows, func(a, b Row) int { return strings.Compare(a.order, b.order) })
 		if card.Foldable {
 			foldable = append(foldable, card)
-		} else {
+		} else if !card.IsFixed || len(card.Rows) > 0 {
 			common = append(common, card)
 		}
 	}
 	return append(common, foldable...)
+}
+
+// Table returns the card that is a table, or nil.
+func (f *Form) Table() *Card {
+	cards := f.Cards()
+	if at := slices.IndexFunc(cards, func(card Card) bool { return card.IsTable }); at >= 0 {
+		return &cards[at]
+	}
+	return nil
 }
 
 func (r *Row) add(in Input) {
@@ -98,14 +127,9 @@ func (r *Row) add(in Input) {
 	}
 	r.HasFolded = true
 	r.IsOpen = r.IsOpen || in.Error != ""
-	if in.Value == "" || strings.HasSuffix(in.Name, ".address") || strings.HasSuffix(in.Name, timeZone.key) {
-		return
+	if in.Value != "" {
+		r.Summary = strings.TrimPrefix(r.Summary+" · "+strings.TrimSpace(in.Label+" "+in.Value+" "+in.After), " · ")
 	}
-	value := strings.ReplaceAll(in.Value, "\n", ", ")
-	if in.Control == controls[dateTime] {
-		value = strings.Replace(value, "T", " ", 1)
-	}
-	r.Summary = strings.TrimPrefix(r.Summary+" · "+strings.TrimSpace(in.Label+" "+value+" "+in.After), " · ")
 }
 
 func (f *Form) input(name string, x field) Input {
@@ -120,6 +144,8 @@ func (f *Form) input(name string, x field) Input {
 		Folded:  x.folded,
 		Width:   cmp.Or(x.width, 4),
 		Error:   f.errors[name],
+		InGrid:  x.cell != cell{},
+		cell:    x.cell,
 	}
 	switch x.kind {
 	case price:
@@ -161,7 +187,7 @@ func (f *Form) Mistakes() (all []Mistake) {
 	for _, card := range f.Cards() {
 		for _, r := range card.Rows {
 			prefix := ""
-			if card.List != "" {
+			if card.List != "" && !card.IsFixed {
 				prefix = card.Title + " › " + r.Title
 			}
 			if r.Error != "" {

@@ -15,8 +15,8 @@ dates: [{name: away, starts: "`+instant+`", venue: {name: Barn, time_zone: Europ
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := New(Details, file, "")
-	if got := f.typed["dates[away].starts"]; err != nil || got != "2041-01-02T15:00" {
+	f, err := New(Dates, file, "")
+	if got := f.typed["dates[away].time"]; err != nil || got != "15:00" {
 		t.Errorf("the form has %q, want 15:00 in Helsinki: %v", got, err)
 	}
 

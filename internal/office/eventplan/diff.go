@@ -236,7 +236,7 @@ func listOfKeys(path string) string {
 	switch {
 	case !strings.HasSuffix(path, "].prices"):
 		return ""
-	case strings.HasPrefix(path, "dates["):
+	case strings.HasPrefix(path, "dates["), strings.HasPrefix(path, "price_classes["):
 		return "tiers"
 	}
 	return "price_types"

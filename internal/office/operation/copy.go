@@ -44,7 +44,12 @@ func copyShow(c *Call, in *organizer.ShowCopy) (list organizer.DateList, _ error
 			return list, err
 		}
 	}
-	file, err := copyOf(original, openingOf(original, dates), in, c.now())
+	opening := openingOf(original, dates)
+	prices, original, err := c.pricesToCopy(original, dates)
+	if err != nil {
+		return list, err
+	}
+	file, err := copyOf(original, prices, opening, in, c.now())
 	if err != nil {
 		return list, err
 	}
@@ -147,7 +152,9 @@ func saleTimes(s *eventspec.Spec) []eventspec.TimeField {
 }
 
 // copyOf returns the file of a new show. Its sale keeps its distance from the first date.
-func copyOf(original *eventspec.Spec, opening time.Time, in *organizer.ShowCopy, now time.Time) (eventfile.File, error) {
+func copyOf(
+	original *eventspec.Spec, prices copiedPrices, opening time.Time, in *organizer.ShowCopy, now time.Time,
+) (eventfile.File, error) {
 	if err := checkHasStart(original); err != nil {
 		return eventfile.File{}, err
 	}
@@ -170,7 +177,8 @@ func copyOf(original *eventspec.Spec, opening time.Time, in *organizer.ShowCopy,
 	for _, start := range starts {
 		file.Dates = append(file.Dates, dateLike(original, start, s.TimeZone.Name))
 	}
-	if len(starts) == 1 {
+	prices.addTo(&file)
+	if len(starts) == 1 && len(file.Classes) == 0 {
 		s.Details.Doors = file.Dates[0].Doors
 		s.Details.Starts = file.Dates[0].Starts
 		s.Details.Ends = file.Dates[0].Ends

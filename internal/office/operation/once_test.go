@@ -334,7 +334,7 @@ var withoutKey = []*organizer.Row{
 	organizer.CreateRefundFile.Row, organizer.ConfirmRefundFile.Row, organizer.DiscardRefundFile.Row,
 	organizer.SetDeduction.Row, organizer.EraseBuyer.Row, organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
 	organizer.CreateAPIKey.Row, organizer.UndoScan.Row, organizer.CreateWebhook.Row,
-	organizer.CopyShow.Row, organizer.RepeatDate.Row, organizer.SetUpVouchers.Row,
+	organizer.CopyShow.Row, organizer.RepeatDate.Row, organizer.ImportDates.Row, organizer.SetUpVouchers.Row,
 	organizer.StopRehearsal.Row,                            // see TestARehearsalStartsAndStopsOnce
 	organizer.ConnectPaymentAccount.Row,                    // see TestKeysOfAnAccountAreCheckedAndNeverComeBack
 	organizer.ConfirmPaymentAccount.Row,                    // see TestAFormerOwnersAccountTakesNoNewEvents
@@ -362,6 +362,7 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 	gala := organizer.EventRef{Event: "gala"}
 	s.twice(stepOf(organizer.CopyShow, organizer.ShowCopy{EventRef: gala, Name: "ball", Starts: []string{"2092-01-04 20:00"}}))
 	s.twice(stepOf(organizer.RepeatDate, organizer.Repetition{EventRef: organizer.EventRef{Event: "ball"}, Weeks: 2}))
+	s.twice(stepOf(organizer.ImportDates, organizer.FixtureList{EventRef: organizer.EventRef{Event: "ball"}, Data: []byte("2092-03-01 Finale")}))
 	s.twice(stepOf(organizer.SetDeduction, organizer.DeductionRequest{EventRef: gala, Name: "Rent", Amount: "5"}))
 	s.twice(stepOf(organizer.DeleteEvent, gala))
 	s.twice(stepOf(organizer.SetUpVouchers, organizer.VoucherShopRequest{Currency: "eur", TimeZone: "UTC", Amounts: []string{"25"}}))

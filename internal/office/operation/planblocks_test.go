@@ -38,11 +38,12 @@ func TestEveryDateHasTheSeatsThatItsPlanBlocks(t *testing.T) {
 	s.edit("run", func(e *eventfile.Event) {
 		e.Title = "Another title"
 		e.Dates = append(e.Dates, eventfile.Date{Name: "new", Starts: "2091-06-01 20:00"})
+		e.Seasons = []eventfile.Season{{Name: "season", Games: []string{"d2", "new"}, Prices: map[string]eventfile.Price{"all": "90"}}}
 	})
-	expect("with the exceptions of one date, and a new date", "[4 3 3]", "d1", "d2", "new")
+	expect("with the exceptions of one date, and a new date", "[4 3 3 3]", "d1", "d2", "new", "season")
 
 	s.edit("run", block("1"))
-	expect("after the plan has released two", "[2 1 1]", "d1", "d2", "new")
+	expect("after the plan has released two", "[2 1 1 1]", "d1", "d2", "new", "season")
 
 	_, err := s.client.StaffHold(s.Context(), client.StaffHoldRequest{Event: holdfast.EventRef{Name: "d1"},
 		Selections: []client.Selection{client.SeatIndexes{35}}})

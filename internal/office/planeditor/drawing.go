@@ -88,13 +88,13 @@ type Row struct {
 // Marks say what a seat is. The high byte has its tier, where 0 means that of its row.
 type Marks uint16
 
-// The marks of a seat. Those from Blocked on are not a part of the plan.
+// The marks of a seat. Those from BlockChanged on are not a part of the plan.
 const (
 	Aisle Marks = 1 << iota // between it and the seat before
 	Wheelchair
 	Companion
 	Restricted
-	Blocked
+	Blocked      // by the plan; in the editor of a date, on that date: see Drawing.SetPlanBlocks
 	BlockChanged // the organizer has blocked or unblocked it in this drawing
 	Taken        // held or sold
 	Removed      // Change drops it
@@ -115,11 +115,12 @@ func (m Marks) with(mark Marks, isSet bool) Marks {
 
 func marksOf(seat eventspec.Seat) Marks {
 	return Marks(0).withTier(seat.Tier.Number).with(Aisle, seat.Aisle).with(Restricted, seat.RestrictedView).
-		with(Wheelchair, seat.Access == eventspec.WheelchairSpace).with(Companion, seat.Access == eventspec.CompanionSeat)
+		with(Wheelchair, seat.Access == eventspec.WheelchairSpace).with(Companion, seat.Access == eventspec.CompanionSeat).
+		with(Blocked, seat.Blocked)
 }
 
 func (m Marks) seat(label string) eventspec.Seat {
-	seat := eventspec.Seat{Label: label, Aisle: m&Aisle != 0, RestrictedView: m&Restricted != 0,
+	seat := eventspec.Seat{Label: label, Aisle: m&Aisle != 0, RestrictedView: m&Restricted != 0, Blocked: m&Blocked != 0,
 		Tier: eventspec.TierRef{Number: m.tier()}}
 	if m&Wheelchair != 0 {
 		seat.Access = eventspec.WheelchairSpace

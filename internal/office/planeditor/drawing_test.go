@@ -80,7 +80,7 @@ func anyRow(t *rapid.T, label string) eventspec.Row {
 	}
 	seats := make([]eventspec.Seat, len(labels))
 	for i := range seats {
-		seats[i] = (Marks(rapid.SampledFrom([]int{0, 0, 0, 1, 2, 4, 8, 11}).Draw(t, "marks"))).seat(labels[i])
+		seats[i] = (Marks(rapid.SampledFrom([]int{0, 0, 0, 1, 2, 4, 8, 11, 16, 25}).Draw(t, "marks"))).seat(labels[i])
 		seats[i].Tier = anyTier.Draw(t, "tier")
 	}
 	row := eventspec.NewRow(label, anyTier.Draw(t, "tier"), seats)

@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/input/venue"
 )
 
@@ -54,5 +55,6 @@ func Import(format string, data []byte, encoding string) (d *Drawing, warnings [
 	for i := range d.Items {
 		d.Items[i].Was = ""
 	}
+	d.EachSeat(func(_ eventspec.SeatName, marks *Marks) { *marks = marks.with(BlockChanged, *marks&Blocked != 0) })
 	return d, warnings, nil
 }

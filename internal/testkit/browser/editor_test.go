@@ -166,12 +166,12 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	// The mistakes do not count.
 	o.clicks = clicks
 	o.fields = fields
-	for n := 1; n <= 2; n++ {
-		o.press(`[name=add][value=dates]`, "More dates")
-		o.fill(fmt.Sprintf("dates[#%d].starts", n), day(90+n, "19:30"))
-	}
+	o.press(".save [name=stay]", "Saved")
+	o.press(`.scope a[href$="/dates"]`, "Paste a fixture list")
+	o.fill("fixtures.text", day(91, "19:30")+" Second night\n"+day(92, "19:30")+" Last night")
+	o.press("[name=button]", "2 new")
 	o.look("2-dates")
-	o.formForDocs("editor-dates.png", "dates[")
+	o.cardForDocs("editor-dates.png", ".card:has(.date-table)")
 	o.press("#continue", "capacity 456")
 	o.look("3-hall")
 	o.press("#continue", "Price types")

@@ -52,10 +52,15 @@ func TestATourFromItsVenuesToATicket(t *testing.T) {
 	o.open("/dashboard/new")
 	o.fill("title", "Moonlight", "starts", day(60), "venue.pick", "city-hall/Standard")
 	o.press("#continue", "The draft is created")
-	o.press(`[name=add][value=dates]`, "Venue and seating plan")
-	o.press(`[name=add][value=dates]`, "Venue and seating plan")
-	o.fill("dates[#1].starts", day(62), "dates[#1].venue.pick", "usher-hall/Standard", "dates[#1].price.Stalls", "65",
-		"dates[#2].starts", day(64), "dates[#2].venue.pick", "cable-hall/Standard")
+	addDate := func(row string, days int, venue string) {
+		t.Helper()
+		o.press(`[name=add][value=dates]`, "Paste a fixture list")
+		date, clock, _ := strings.Cut(day(days), "T")
+		o.fill(row+".day", date, row+".time", clock, row+".venue.pick", venue)
+	}
+	o.press(`.steps a[href$="/dates"]`, "Paste a fixture list")
+	addDate("dates[#1]", 62, "usher-hall/Standard")
+	addDate("dates[#2]", 64, "cable-hall/Standard")
 	o.press("#continue", "Helsinki, Cable Hall (new)")
 	o.look("tour-2-review")
 	o.press("[name=confirm]", "Saved")
@@ -63,6 +68,10 @@ func TestATourFromItsVenuesToATicket(t *testing.T) {
 		return eventName + "-" + strings.Replace(day(days), "T20:00", "-2000-", 1) + city
 	}
 	edinburgh := nameOn(62, "edinburgh")
+	o.open("/dashboard/events/" + edinburgh + "/edit/date")
+	o.fill("dates["+edinburgh+"].price.Stalls", "65")
+	o.look("tour-2-date")
+	o.press("#continue", "Own prices")
 
 	o.open("/dashboard/events/" + edinburgh + "/edit/seats")
 	p.rest()
@@ -91,9 +100,8 @@ func TestATourFromItsVenuesToATicket(t *testing.T) {
 	o.press(`.steps a[href$="/publish"]`, "Publish 3 dates")
 	o.press("#publish", "published")
 
-	o.press(`.steps a[href$="/details"]`, "Dates")
-	o.press(`[name=add][value=dates]`, "Dates")
-	o.fill("dates[#1].starts", day(65), "dates[#1].venue.pick", ":like:"+nameOn(64, "helsinki"))
+	o.press(`.steps a[href$="/dates"]`, "Paste a fixture list")
+	addDate("dates[#1]", 65, ":like:"+nameOn(64, "helsinki"))
 	o.look("tour-5-dates")
 	o.press("#continue", "This date changes")
 	o.press("[name=confirm]", "Saved")

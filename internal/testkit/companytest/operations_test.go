@@ -236,6 +236,7 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 		"cancelEvent.confirm": true, "emailHolders.confirm": true, "repeatDate.weeks": 1,
 		"venue": "studio", "plan": "Seated", "time_zone": "UTC", "saveSeatingPlan.type": "csv",
 		"saveSeatingPlan.data":   []byte("section,row,seat\nStalls,A,1\n"),
+		"importDates.data":       []byte("2041-05-09 19:30"),
 		"copyShow.starts":        []string{"2041-05-02 19:30"},
 		"setUpVouchers.currency": "chf", "setUpVouchers.amounts": []string{"25"}, "findVoucher.voucher": c.voucher.Name,
 		"changeVoucher.event": c.voucher.Event, "changeVoucher.order": c.voucher.Order, "changeVoucher.number": "1",

@@ -270,6 +270,8 @@ func (t *transcript) editEvents() {
 	call(t.owner, organizer.CopyShow, organizer.ShowCopy{EventRef: ref(t.Show[1].Name), Name: "storm-revival",
 		Title: "Storm Warning Again", Starts: []string{"2027-10-24 18:00"}})
 	call(t.owner, organizer.RepeatDate, organizer.Repetition{EventRef: ref("storm-revival"), Weeks: 1})
+	call(t.owner, organizer.ImportDates, organizer.FixtureList{EventRef: ref("storm-revival"), Preview: true,
+		Data: []byte("14 Nov 2027 18:00 Last night")})
 
 	everything := ref(t.Everything.Name)
 	call(t.owner, organizer.PutCodes,

@@ -33,7 +33,7 @@ var directHashes = map[string]struct {
 	"internal/document/ticket":     {1, "an image's checksum"},
 	"internal/document/wallet":     {1, "the manifest of a pkpass file"},
 	"internal/input/photo":         {1, "an image's checksum"},
-	"internal/office/dashboard":    {1, "an image's checksum"},
+	"internal/office/dashboard":    {3, "checksums of images"},
 	"internal/office/eventform":    {1, "a seating plan's checksum"},
 	"internal/office/webhook":      {2, "the signature of Standard Webhooks"},
 	"internal/payment/sandbox":     {4, "imitates the provider's signatures and fingerprints"},
