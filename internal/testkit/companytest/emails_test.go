@@ -65,6 +65,8 @@ var reversals = map[string]struct{ toldBy, why string }{
 	"cancelled":          {why: isFinal},
 	"waitlist_cancelled": {why: isFinal},
 	"event_cancelled":    {why: isFinal},
+	"game_cancelled":     {why: isFinal},
+	"game_detached":      {why: isFinal},
 	"payment_returned":   {why: "the address is deleted with the email; a failed refund waits for staff"},
 
 	"payment_link_cancelled": {why: isFinal},

@@ -488,7 +488,10 @@ var notInTranscript = map[string]string{
 	"request getGames": inGameTests, "request postGameTransfer": inGameTests, "request postGameReturn": inGameTests,
 	"request postGameTakeBack": inGameTests, "operation listTicketGames": inGameTests, "operation changeGame": inGameTests,
 	"email game_cancelled": inGameTests, "email game_detached": inGameTests,
-	"webhook game_cancelled": inGameTests, "webhook game_detached": inGameTests,
+	"webhook order.game_cancelled": inGameTests, "webhook order.game_detached": inGameTests,
+
+	"request getOtherDates": inBasketTests, "request addToBasket": inBasketTests, "request getBasket": inBasketTests,
+	"request releaseBasket": inBasketTests,
 
 	"request openAPI":           "it is openapi.yaml",
 	"request stream":            "it never ends",
@@ -508,6 +511,8 @@ const inImportTests = "the company has no turnstiles and no mailing list; see im
 const inRenewalTests = "the company sells no season; see shop_renewal_test.go of frontend"
 
 const inGameTests = "the company sells no season; see orders_seasongames_test.go of frontend"
+
+const inBasketTests = "the company's buyers buy one date at a time; see basket_test.go of frontend"
 
 const onlyWebhook = "only webhooks get it"
 
