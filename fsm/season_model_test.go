@@ -116,7 +116,9 @@ func (m *clubModel) step(buyer byte) {
 		m.claims = slices.DeleteFunc(m.claims, inBasket)
 	default:
 		first, _ := m.m.Hold(c.basket)
-		m.on(first.Event.ID, clubSale(&first))
+		sale := clubSale(&first)
+		sale.Amount = first.Total()
+		m.on(first.Event.ID, sale)
 		for i, other := range m.claims {
 			if inBasket(other) {
 				m.claims[i].isSold = true

@@ -82,6 +82,11 @@ const pinnedOutcomes = `
 27 hold_already_sold
 240 hold_has_payment_link
 244 hold_awaits_transfer
+219 hold_in_basket
+220 basket_mismatch
+221 basket_full
+222 turn_buys_one_date
+223 not_for_basket
 243 bank_transfer_unavailable
 28 hold_not_extendable
 30 buyer_has_hold

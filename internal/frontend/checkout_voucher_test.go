@@ -126,7 +126,7 @@ func TestVouchersPayForEverythingWithoutScripts(t *testing.T) {
 	b.FormAndBack(s.Frontend, firstCheckout, url.Values{"action": {remove}}).WantNoText("Left to pay")
 	b.FormAndBack(s.Frontend, firstCheckout, url.Values{"action": {"voucher"}, "voucher": {first}})
 	b.FormAndBack(s.Frontend, firstCheckout, url.Values{"action": {"voucher"}, "voucher": {second}}).
-		WantText("€46.50 stays on it.", "Pay by voucher", "I need an invoice").WantNoText("Add another")
+		WantText("€46.50 stays on it.", "Pay by voucher", "I need an invoice").WantNoText("Add another gift voucher")
 	b.Get(s.Frontend, firstCheckout, "Accept-Language", "de").WantText("Noch zu zahlen")
 
 	details.Del("voucher")

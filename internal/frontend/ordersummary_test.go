@@ -31,7 +31,7 @@ func TestBillAddsUp(t *testing.T) {
 	}
 	bill := ordersummary.NewBill(&spec, event.Layout, tickets, holdfast.Amounts{FeesMinor: 70, TaxMinor: 7}, 0,
 		holdfast.Money{AmountMinor: 1900})
-	const want = "[{A  2 1022} {B  1 511} {A  1 311} {Order fee  0 77} {Credit  0 -21}]"
+	const want = "[{A   2 1022} {B   1 511} {A   1 311} {Order fee   0 77} {Credit   0 -21}]"
 	if got := fmt.Sprint(bill.LineItems); got != want {
 		t.Errorf("the rows are %s, want %s", got, want)
 	}
@@ -150,7 +150,7 @@ func TestSummary(t *testing.T) {
 		s.LogPosition.Index == 0 ||
 		s.SoldAt.IsZero() ||
 		s.Amount.AmountMinor != 10_000 ||
-		fmt.Sprint(purchase.Bill(locale.English).LineItems) != "[{Tickets  2 9900} {Order fee  0 100}]" {
+		fmt.Sprint(purchase.Bill(locale.English).LineItems) != "[{Tickets   2 9900} {Order fee   0 100}]" {
 		t.Errorf("the summary is %+v", s)
 	}
 	if len(s.Tickets) != 2 || s.Tickets[1].Label != "Stalls, row A, seat 3" ||

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// openYear puts a show on sale that has two games, whose season ticket splits into 20.00 and 40.00, and then a final.
-func (s *site) openYear(year int, first, second string) {
+// openMonth puts a show on sale that has two games, whose season ticket splits into 20.00 and 40.00, and then a final.
+func (s *site) openMonth(month int, first, second string) {
 	file, err := eventfile.Parse("owls.yaml", fmt.Appendf(nil, `name: owls-%[1]d
 title: Owls %[1]d
 organization: acme
@@ -25,46 +25,46 @@ checkout: {mode: test, account: acct_test, invoices: true}
 tiers: [{name: Seats, price: '30.00'}]
 sections: [{name: Stand, tier: Seats, rows: [{rows: A, seats: 1-10}]}]
 dates:
-  - {name: first-%[1]d, title: %[2]s, starts: '%[1]d-09-12 19:00'}
-  - {name: second-%[1]d, title: %[3]s, starts: '%[1]d-09-19 19:00', prices: {Seats: '60.00'}}
-  - {name: final-%[1]d, title: Final %[1]d, starts: '%[1]d-09-26 19:00'}
+  - {name: first-%[1]d, title: %[2]s, starts: '2026-%02[1]d-12 19:00'}
+  - {name: second-%[1]d, title: %[3]s, starts: '2026-%02[1]d-19 19:00', prices: {Seats: '60.00'}}
+  - {name: final-%[1]d, title: Final %[1]d, starts: '2026-%02[1]d-26 19:00'}
 seasons: [{name: season-%[1]d, games: [first-%[1]d, second-%[1]d], prices: {Seats: '60.00'}}]
-`, year, first, second))
+`, month, first, second))
 	s.must(err)
 	plan, err := eventplan.PlanFile(s.Context(), s.client, file)
 	s.must(err)
 	_, err = plan.Apply(s.Context(), s.client)
 	s.must(err)
 	for _, name := range []string{"first", "second", "final", "season"} {
-		s.sendTo(fmt.Sprint(name, "-", year), &command.PublishEvent{})
-		s.sendTo(fmt.Sprint(name, "-", year), &command.SetSale{State: holdfast.SaleOpen})
+		s.sendTo(fmt.Sprint(name, "-", month), &command.PublishEvent{})
+		s.sendTo(fmt.Sprint(name, "-", month), &command.SetSale{State: holdfast.SaleOpen})
 	}
 }
 
 func TestTheBoardSeesEachGameBesideTheLastSeason(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.openYear(2041, "Bears", "Lynx")
-	s.openYear(2042, "Lynx", "Bears")
-	s.sellWithCode("season-2041", 0)
-	_, code := s.sellWithCode("season-2042", 0)
-	s.sellWithCode("season-2042", 1)
-	s.sellWithCode("first-2042", 2)
-	s.sellWithCode("final-2042", 0)
-	s.setClocks(time.Date(2042, 9, 12, 19, 5, 0, 0, time.UTC))
-	s.sendTo("second-2042", &command.SetSale{State: holdfast.SaleOpen}) // the shard learns the time from a command
+	s.openMonth(2, "Bears", "Lynx")
+	s.openMonth(9, "Lynx", "Bears")
+	s.sellWithCode("season-2", 0)
+	_, code := s.sellWithCode("season-9", 0)
+	s.sellWithCode("season-9", 1)
+	s.sellWithCode("first-9", 2)
+	s.sellWithCode("final-9", 0)
+	s.setClocks(time.Date(2026, 9, 12, 19, 5, 0, 0, time.UTC))
+	s.sendTo("second-9", &command.SetSale{State: holdfast.SaleOpen}) // the shard learns the time from a command
 	b := s.as(holdfast.RoleOwner)
-	b.postTo("first-2042/scans", organizer.ScanRequest{Code: code, Door: "North"}).want(200, "welcome")
+	b.postTo("first-9/scans", organizer.ScanRequest{Code: code, Door: "North"}).want(200, "welcome")
 
 	want := []string{
 		"Lynx {Played:1 SeasonTickets:2 SingleTickets:1 Attendance:1 NoShows:2 TicketsMinor:7000 AveragePriceMinor:2333 " +
 			"SharesMinor:4000 RevenueMinor:7000 DeferredMinor:0} last 4000",
 		"Bears {Played:0 SeasonTickets:2 SingleTickets:0 Attendance:0 NoShows:0 TicketsMinor:8000 AveragePriceMinor:4000 " +
 			"SharesMinor:8000 RevenueMinor:8000 DeferredMinor:8000} last 2000",
-		"Final 2042 {Played:0 SeasonTickets:0 SingleTickets:1 Attendance:0 NoShows:0 TicketsMinor:3000 AveragePriceMinor:3000 " +
+		"Final 9 {Played:0 SeasonTickets:0 SingleTickets:1 Attendance:0 NoShows:0 TicketsMinor:3000 AveragePriceMinor:3000 " +
 			"SharesMinor:0 RevenueMinor:3000 DeferredMinor:0}",
 	}
-	for _, name := range []string{"season-2042", "second-2042", "final-2042"} {
+	for _, name := range []string{"season-9", "second-9", "final-9"} {
 		var report organizer.SeasonReport
 		s.must(json.Unmarshal([]byte(b.read(b.api(http.MethodGet, "/events/"+name+"/season-report", nil)).want(200).text), &report))
 		var lines []string
@@ -82,7 +82,7 @@ func TestTheBoardSeesEachGameBesideTheLastSeason(t *testing.T) {
 			t.Errorf("from %s: the total is %+v, and the last season %+v", name, report.Total, report.Last)
 		}
 	}
-	b.get("/dashboard/events/season-2042/reports/season").want(200, "Lynx", "23.33", "180.00", "Owls 2041")
-	b.read(b.api(http.MethodGet, "/events/season-2042/season-report/export?format=csv", nil)).want(200, "last_revenue", "Bears,2042-09-19")
-	b.read(b.api(http.MethodGet, "/events/season-2042/season-report?compare=nothing", nil)).want(400, "no season or date")
+	b.get("/dashboard/events/season-9/reports/season").want(200, "Lynx", "23.33", "180.00", "Owls 2")
+	b.read(b.api(http.MethodGet, "/events/season-9/season-report/export?format=csv", nil)).want(200, "last_revenue", "Bears,2026-09-19")
+	b.read(b.api(http.MethodGet, "/events/season-9/season-report?compare=nothing", nil)).want(400, "no season or date")
 }

@@ -51,7 +51,7 @@ func sources(t *testing.T) map[message][]string {
 		switch {
 		case strings.Contains(filepath.ToSlash(file), "/dashboard/"):
 			// Skip the dashboard, which is for staff and is not translated.
-		case dir == "templates" || dir == "mail" && (kind == ".html" || kind == ".txt"):
+		case (dir == "templates" || dir == "mail") && (kind == ".html" || kind == ".txt"):
 			collect.template(read(t, file))
 		case dir == "static" && kind == ".js":
 			collect.script(read(t, file))

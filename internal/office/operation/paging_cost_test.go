@@ -34,6 +34,7 @@ func TestEveryListHasPagesOrFitsOnOne(t *testing.T) {
 		reflect.TypeFor[organizer.NoteList]():           holdfast.NotesPerPurchaseMax,
 		reflect.TypeFor[organizer.PaymentAccountList](): 2 * holdfast.PaymentAccountsMax, // its own, and granted ones
 		reflect.TypeFor[organizer.RehearsalList]():      organization.RehearsalsKept,
+		reflect.TypeFor[organizer.TicketGameList]():     holdfast.GamesMax,
 		reflect.TypeFor[organizer.VenueList]():          organization.VenuesMax,
 		reflect.TypeFor[organizer.WebhookList]():        organization.WebhooksMax,
 	}

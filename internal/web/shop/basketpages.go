@@ -59,7 +59,7 @@ func (s *Service) JoinEarlierHold(p *server.PageRequest, h holdfast.Hold) bool {
 func (s *Service) otherDatesPage(p *server.PageRequest) error {
 	h, held := s.OpenHold(p)
 	if !held || h.State != holdfast.HoldHeld {
-		return p.Forward("/checkout")
+		return p.Redirect("/checkout") // which says what has become of the hold
 	}
 	others, err := s.datesToAdd(p.Request, h.ID)
 	if err != nil {
