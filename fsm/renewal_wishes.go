@@ -1,13 +1,13 @@
 package fsm
 
 import (
-	"crypto/sha256"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 )
 
 // This file gives the seats that nobody has claimed to holders who have renewed and wish for a better place. Those seats stay reserved
@@ -229,7 +229,7 @@ func (m *Machine) exchangeForWish(e *event, change command.OrderChange, to []hol
 // wishExchangeID returns an id that is as hard to guess as the order's, and has expired with it.
 func wishExchangeID(event holdfast.EventID, order holdfast.OrderID) holdfast.CommandID {
 	id := holdfast.CommandID(order)
-	hash := sha256.Sum256(id[:])
+	hash := hashdomain.WishExchange.Sum(id[:])
 	copy(id[10:], hash[:])
 	return id.ForEvent(event)
 }

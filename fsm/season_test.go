@@ -451,7 +451,8 @@ func TestALostSaleIsMadeAgainUnlessItsSeatsAreSoldForAGame(t *testing.T) {
 			lost.on(each.lostIn, paidBy(r, 1, "pi_lost"))
 
 			c := newClub(t, withClubCheckout)
-			if rival := c.on(each.rivalIn, each.rival); each.isSold {
+			rival := c.on(each.rivalIn, each.rival)
+			if each.isSold {
 				c.pay(each.rivalIn, rival.Hold)
 			}
 			c.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1})

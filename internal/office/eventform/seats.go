@@ -51,7 +51,8 @@ func setDrawnPlan(f *Form, file object) {
 		}
 		f.note("the price category “" + name + "” has no seats in this plan any more")
 		f.changesPlans = f.show != nil // a show keeps it until all its plans are known
-		if tiers, _ := file["tiers"].([]any); f.show == nil {
+		if f.show == nil {
+			tiers, _ := file["tiers"].([]any)
 			file["tiers"] = slices.DeleteFunc(tiers, func(tier any) bool { return tier.(object).text("name") == name })
 		}
 	}

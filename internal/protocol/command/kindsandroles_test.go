@@ -69,6 +69,13 @@ func TestEveryFieldHasANumberOfItsOwn(t *testing.T) {
 	}
 }
 
+func isDescriptionOfADate(c command.Command, text reflect.Value) (is bool) {
+	walk(reflect.ValueOf(c).Elem(), func(v reflect.Value) {
+		is = is || v.Type() == reflect.TypeFor[eventspec.Date]() && v.FieldByName("Description").Addr().Equal(text.Addr())
+	})
+	return is
+}
+
 // Validate must limit every text and list, and refuse text that is not UTF-8.
 func TestEveryTextAndListIsChecked(t *testing.T) {
 	for _, kind := range command.Kinds() {
@@ -85,6 +92,9 @@ func TestEveryTextAndListIsChecked(t *testing.T) {
 					n := 5000
 					if kind == command.KindFor[command.PutTranslations]() {
 						n = organization.TranslationBytesMax + 1
+					}
+					if isDescriptionOfADate(c, v) {
+						n = eventspec.DescriptionMax + 1
 					}
 					bad = append(bad, reflect.ValueOf("a\xFF"), reflect.ValueOf(strings.Repeat("a", n)))
 				case reflect.Slice:

@@ -22,6 +22,7 @@ var (
 	PublicRevision = define("public revision")
 	EmailHash      = define("email hash")    // finds an address's orders with one organization
 	EmailLimit     = define("email limit")   // counts the emails to an address
+	WishExchange   = define("wish exchange") // the id of the exchange that gives a renewed order a better place
 	ImportedText   = define("imported text") // a name or an address in another seller's file
 	InvitedAddress = define("mail address")
 	AccessCode     = define("access code")

@@ -236,6 +236,9 @@ func contentsOf(c command.Command) (encoded string, specVersion uint32) {
 	case *command.SetPriceTypes:
 		specVersion = c.SpecVersion
 		c.SpecVersion = 0
+	case *command.PutRights:
+		specVersion = c.SpecVersion
+		c.SpecVersion = 0
 	}
 	return string(command.Encode(c)), specVersion
 }

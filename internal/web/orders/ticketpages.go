@@ -141,7 +141,8 @@ func describeTicket(p *server.PageRequest, t ticket.Printable) page.Ticket {
 		shown.Doors = eventinfo.TimeOfDay(own.Details.Doors, own, p.Locale)
 		shown.ValidOn = t.ValidOn(p.Locale)
 	}
-	if e := p.View.Event; t.Season != nil {
+	if t.Season != nil {
+		e := p.View.Event
 		next := eventinfo.NextGame(&e.Spec, eventinfo.GamesOf(e.Games, t.Ticket.Ticket), p.Now(), p.Locale)
 		shown.When = cmp.Or(next, eventinfo.When(&e.Spec, p.Locale))
 		shown.ValidOn = t.ValidOn(p.Locale)

@@ -23,7 +23,8 @@ var seasons = Workload{
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		load := &seasonLoad{Env: e, record: history.Seasons{Standing: clubStanding}}
 		s := &script{Env: e, ctx: ctx}
-		if load.openClub(s); s.err != nil {
+		load.openClub(s)
+		if s.err != nil {
 			return nil, s.err
 		}
 		var buyers []func(*script)
