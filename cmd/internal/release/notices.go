@@ -15,7 +15,7 @@ var noticeName = regexp.MustCompile(
 	`(?i)^(licen[cs]e|copying|notice|patents)([.-](txt|md|rst|bsd|mit|apache|code|dejavu))?$`)
 
 // thirdPartyNotices returns the licences and notices of all that is compiled into the program for a target: Go itself,
-// each module, and code that a module brings along in a folder with a licence of its own.
+// each module, code that a module brings along in a folder with a licence of its own, and the scripts that we embed.
 func thirdPartyNotices(target string) ([]byte, error) {
 	const format = `{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}|{{.Dir}}|{{$.Dir}}{{"\n"}}{{end}}{{end}}`
 	list, err := output(goCommand(target, "list", "-deps", "-f", format, program))
@@ -27,7 +27,38 @@ func thirdPartyNotices(target string) ([]byte, error) {
 		return nil, err
 	}
 	goRoot := strings.TrimSpace(string(env))
-	return notices("Go|" + goRoot + "|" + goRoot + "\n" + string(list))
+	ofModules, err := notices("Go|" + goRoot + "|" + goRoot + "\n" + string(list))
+	if err != nil {
+		return nil, err
+	}
+	ofScripts, err := embeddedNotices(target)
+	return append(ofModules, ofScripts...), err
+}
+
+// embeddedNoticeName matches the licence of a library that lies among our own files, such as konva-licence.txt.
+var embeddedNoticeName = regexp.MustCompile(`^(.+)-licences?\.txt$`)
+
+// embeddedNotices returns the licences among the files that our own packages embed.
+func embeddedNotices(target string) ([]byte, error) {
+	const format = `{{if and .Module .Module.Main}}{{range .EmbedFiles}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}{{end}}`
+	list, err := output(goCommand(target, "list", "-deps", "-f", format, program))
+	if err != nil {
+		return nil, err
+	}
+	var all []byte
+	for line := range strings.Lines(string(list)) {
+		path := strings.TrimSpace(line)
+		match := embeddedNoticeName.FindStringSubmatch(filepath.Base(path))
+		if match == nil {
+			continue
+		}
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		all = fmt.Appendf(all, "\n======== %s: %s\n\n%s\n", match[1], match[0], bytes.TrimSpace(text))
+	}
+	return all, nil
 }
 
 // notices reads the notices for a list with one line per package: "module|folder of the module|folder of the package".

@@ -45,6 +45,11 @@ func TestEveryDependencyHasALicence(t *testing.T) {
 		t.Errorf("%d bytes of notices: %v; got text = %.2000q, want it to contain %q",
 			len(text), err, string(text), "github.com/hashicorp/raft v")
 	}
+	for _, author := range []string{"Anton Lavrenov (Konva)", "Ze-Zheng Wu"} {
+		if !strings.Contains(string(text), author) {
+			t.Errorf("the notices lack the embedded script of %s", author)
+		}
+	}
 }
 
 func TestArchiveHasWhatTheGuidesLinkTo(t *testing.T) {
