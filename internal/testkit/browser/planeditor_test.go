@@ -38,6 +38,16 @@ func onScreen(point string) string {
 		(` + point + `, container.getBoundingClientRect())`)
 }
 
+// handleOnScreen returns a script that gives the pixel of one of the selection's handles.
+func handleOnScreen(name string) string {
+	return fmt.Sprintf(`new Promise(drawn => window.requestAnimationFrame(drawn)).then(() => {
+		const [stage] = window.Konva.stages;
+		const { x, y } = stage.find('.%s').find(handle => handle.isVisible()).getAbsolutePosition();
+		const box = stage.container().getBoundingClientRect();
+		return [box.x + x, box.y + y];
+	})`, name)
+}
+
 func itemNamed(name string) string {
 	return fmt.Sprintf("state.drawing.items.find(item => item.name === %q)", name)
 }
@@ -154,8 +164,7 @@ func (p planTab) dragOnScreen(pixels ...[2]float64) {
 // dragHandle drags one of the selection's handles by some pixels.
 func (p planTab) dragHandle(name string, x, y float64) {
 	p.t.Helper()
-	at := eval[[2]float64](p.tab, "new Promise(requestAnimationFrame).then(() => "+inEditor(fmt.Sprintf(`(({ x, y }, box) => [box.x + x, box.y + y])(
-		stage.find('.%s').find(handle => handle.isVisible()).getAbsolutePosition(), container.getBoundingClientRect())`, name))+")")
+	at := eval[[2]float64](p.tab, handleOnScreen(name))
 	p.dragOnScreen(at, [2]float64{at[0] + x/2, at[1] + y/2}, [2]float64{at[0] + x, at[1] + y})
 }
 
@@ -226,6 +235,7 @@ func TestDrawATheatre(t *testing.T) {
 	p.set("name", "Balcony", "rows", "8", "seats", "33-39", "aisles", "8, 25")
 	p.newCategory("Balcony")
 	p.add("box")
+	p.want("a box is sold whole", "document.querySelector('[name=whole]').checked", "true")
 	p.set("seats", "3", "turn", "75")
 	p.newCategory("Box")
 	p.drag(middleOf("Box 1"), point(-400, 400), point(-480, 260))
@@ -246,6 +256,16 @@ func TestDrawATheatre(t *testing.T) {
 	p.drag(middleOf("Balcony"))
 	p.cardForDocs("editor-seatmap.png", "#plan")
 	p.finish(s, "theatre", "900", 60, "Stalls")
+
+	party := visit(t, s.URL, phone)
+	party.open("/e/" + eventName + "/seats")
+	party.until("the map is ready", `document.body.dataset.ready`)
+	party.openSection(eval[int](party, `+[...document.querySelectorAll('.sections a[data-section]')]
+		.find(link => link.textContent.includes('Box 2')).dataset.section`))
+	party.do("take one seat of a box", click(`.seat[aria-label*="Box 2"]`))
+	party.until("the whole box is held", `document.querySelectorAll('#held-units li').length === 6`)
+	party.check("box-on-a-phone")
+	party.wellBehaved()
 }
 
 func TestDrawAnIceArena(t *testing.T) {
@@ -347,6 +367,36 @@ func TestTheEditorLosesNothing(t *testing.T) {
 	p.wellBehaved()
 }
 
+func TestADinnerIsDrawnWithinTheLimits(t *testing.T) {
+	p, _ := newPlanTab(t)
+	p.saveVenue("Hall", "Leeds", "Europe/London")
+	const tables = `state.drawing.items.map(item => [item.form.firstRow, item.rows.at(-1).label, state.drawing.tiers[item.tier - 1].name].join(' '))`
+	p.add("tables")
+	p.newCategory("Mistake")
+	p.newCategory("Gold")
+	p.push("[data-do=duplicate]")
+	p.add("tables")
+	p.set("tier", "Standard", "rows", "9")
+	p.look("plan-unused-category")
+	p.push(`[aria-label="Remove price category 2"]`)
+	p.want("the price categories", "state.drawing.tiers.map(tier => tier.name)", "Standard,Gold")
+	const drawn = "Table 1 Table 6 Gold,Table 7 Table 12 Gold,Table 13 Table 21 Standard"
+	p.want("the tables", tables, drawn)
+
+	p.push("[name=whole]")
+	p.push(".plan-bar > .plan-save")
+	p.untilText("72 seats are too many for a box", "#plan-message", "at most 64 seats")
+	p.want("the refused plan", tables, drawn)
+	p.set("rows", "1")
+	p.save()
+	p.want("what is sold whole", "state.drawing.items.filter(item => item.whole).map(item => item.rows[0].label)", "Table 13")
+
+	p.upload("#plan-upload", "huge.yaml", []byte("{tiers: [Gold], sections: [{name: All, tier: Gold, rows: 1-1000 x 201}]}"))
+	p.untilText("the file is refused", "#plan-message", "at most 200,000 numbered seats")
+	p.want("capacity", "document.querySelector('#plan-capacity').textContent", "104")
+	p.wellBehaved()
+}
+
 func TestAPlanOnSaleIsEditedByKeyboard(t *testing.T) {
 	p, s := newPlanTab(t)
 	p.open("/dashboard/new")
@@ -366,6 +416,9 @@ func TestAPlanOnSaleIsEditedByKeyboard(t *testing.T) {
 	p.want("the tables have moved", fmt.Sprintf("Math.abs(%s.rows[0].at[0] - %d - 100) < 3", itemNamed("Tables"), before), "true")
 	p.keys("nn" + "2" + kb.ArrowDown + kb.ArrowDown + kb.ArrowRight + " ")
 	p.untilText("the seat is spoken", "#plan-spoken", "Stalls, B, seat 2, Stalls, selected")
+	before = eval[int](p.tab, inEditor(seatOf("Stalls", 1, 1)+".y"))
+	p.keys(kb.ArrowDown, kb.ModifierCtrl)
+	p.want("the seat has moved", fmt.Sprint(seatOf("Stalls", 1, 1), ".y - ", before), "50")
 	p.tabTo("the box for blocking", `document.activeElement.dataset.mark === 'blocked'`)
 	p.keys(" ")
 	p.keys("s", kb.ModifierCtrl)
@@ -383,7 +436,10 @@ func TestAPlanOnSaleIsEditedByKeyboard(t *testing.T) {
 	buyer.wellBehaved()
 }
 
+// Firefox gives a test's script its own copies of the modules, so this test reads the inputs and not the editor's state.
 func TestEnginesDrawAPlan(t *testing.T) {
+	const hasFloorPlan = editorAtRest + " && window.Konva.stages[0].findOne('Image').width() === 40"
+	value := func(name string) string { return "Number(document.querySelector('#plan [name=" + name + "]').value)" }
 	inEachEngine(t, func(t *testing.T, w *window) {
 		s := webtest.NewLiveShop(t, "", moonlight())
 		w.open(s.URL + ownerLink(t, s))
@@ -396,59 +452,47 @@ func TestEnginesDrawAPlan(t *testing.T) {
 			w.click("[data-add=" + preset + "]")
 		}
 		w.until("the block is there", editorAtRest+" && "+shows("180"))
-		var at [2]float64
-		must(t, json.Unmarshal([]byte(w.eval(onScreen(middleOf("Block A")))), &at))
+		before := w.eval(value("y"))
+		w.dragDown(handleOnScreen("bottom-center")+".then(([x, y]) => [x, y - 40])", 60)
+		w.until("the block has moved", editorAtRest+" && "+value("y")+" > "+before+" && "+value("rows")+" === 6")
+		w.dragDown(handleOnScreen("bottom-center"), 60)
+		w.until("the handle has added rows", editorAtRest+" && "+value("rows")+" > 6")
+		w.click("[data-do=undo]")
+		w.until("undo has removed them", editorAtRest+" && "+value("rows")+" === 6")
+		w.eval(`void document.querySelector('#plan-canvas').focus()`)
 		w.command("PerformActions", "POST /actions", map[string]any{"actions": []any{map[string]any{
-			"type": "pointer", "id": "mouse", "actions": []map[string]any{
-				{"type": "pointerMove", "x": int(at[0]), "y": int(at[1])}, {"type": "pointerDown", "button": 0},
-				{"type": "pointerMove", "x": int(at[0]), "y": int(at[1]) + 60}, {"type": "pointerUp", "button": 0},
-			}}}})
-		w.until("the drag is the third change", editorAtRest)
-		if got := w.eval(inEditor("state.past.length")); got != "3" {
-			t.Errorf("%s changes can be undone, want 3", got)
-		}
+			"type": "key", "id": "keyboard", "actions": []map[string]any{{"type": "keyDown", "value": "r"}, {"type": "keyUp", "value": "r"}},
+		}}})
+		w.until("a key has turned the block", editorAtRest+" && "+value("turn")+" === 15")
+		w.eval(`new Promise(resolve => {
+			const canvas = Object.assign(document.createElement('canvas'), { width: 40 });
+			canvas.getContext('2d').fillRect(0, 0, 9, 9);
+			canvas.toBlob(resolve);
+		}).then(image => {
+			const chosen = new DataTransfer();
+			chosen.items.add(new File([image], 'floor.png'));
+			return Object.assign(document.querySelector('#plan-image'), { files: chosen.files }).dispatchEvent(new Event('change'));
+		})`)
+		w.until("the floor plan is shown", hasFloorPlan)
 		w.look("engine-plan")
 		w.open(strings.Trim(w.eval("location.origin + location.pathname"), `"`) + "?venue=hall")
 		w.until("the draft is back", editorAtRest+" && "+shows("unsaved changes"))
+		w.until("the floor plan is back", hasFloorPlan)
 		w.click(".plan-bar > .plan-save")
 		w.until("the plan is saved", shows("The seating plan is saved")+" && "+shows("180"))
 	})
 }
 
-// BenchmarkPlanEditor opens a saved stadium of 60,000 seats in curved rows, drags a block, and moves the view.
-func BenchmarkPlanEditor(b *testing.B) {
-	p, _ := newPlanTab(b)
-	p.saveVenue("Stadium", "Leeds", "Europe/London")
-	p.upload("#plan-upload", "stadium.yaml", []byte(`{tiers: [Lower, Upper], shapes: [{text: Pitch, points: [[-2100, -6300], [2100, -3700]]}],
-		sections: [{names: 101-136, tier: Lower, at: [0, 0], radius: 5000, rows: 1-25 x 30},
-			{names: 201-244, tier: Upper, at: [0, 900], radius: 5900, rows: 1-25 x 30}]}`))
-	began := time.Now()
-	p.save()
-	b.ReportMetric(time.Since(began).Seconds(), "s/save")
-	p.want("capacity", "document.querySelector('#plan-capacity').textContent", "60,000")
-	path := eval[string](p.tab, "location.pathname + location.search")
-	// frames moves the pointer once in each of 60 frames, and returns their rate.
-	frames := func(button int) float64 {
-		return eval[float64](p.tab, onScreen(middleOf("101"))+fmt.Sprintf(`.then(async ([x, y]) => {
-			const send = (type, by) => document.querySelector('#plan-canvas').dispatchEvent(
-				new PointerEvent(type, { clientX: x + by, clientY: y - by, button: %d, isPrimary: true, bubbles: true }));
-			send('pointerdown', 0);
-			const began = performance.now();
-			for (let i = 5; i < 65; i++) await new Promise(requestAnimationFrame, send('pointermove', i));
-			const rate = 60000 / (performance.now() - began);
-			send('pointermove', 0);
-			send('pointerup', 0);
-			return rate;
-		})`, button))
+// dragDown drags the mouse down from the pixel that a script gives.
+func (w *window) dragDown(script string, pixels int) {
+	w.t.Helper()
+	var at [2]float64
+	must(w.t, json.Unmarshal([]byte(w.eval(script)), &at))
+	moveTo := func(down int) map[string]any {
+		return map[string]any{"type": "pointerMove", "x": int(at[0]), "y": int(at[1]) + down}
 	}
-	for b.Loop() {
-		p.open(path)
-		p.until("the plan is drawn", shows("60,000"))
-		b.ReportMetric(eval[float64](p.tab, "new Promise(requestAnimationFrame).then(() => performance.now() / 1000)"), "s/open")
-		p.rest()
-		p.shoot("plan-stadium")
-		b.ReportMetric(frames(0), "frames/s/drag")
-		p.rest()
-		b.ReportMetric(frames(2), "frames/s/pan")
-	}
+	w.command("PerformActions", "POST /actions", map[string]any{"actions": []any{map[string]any{
+		"type": "pointer", "id": "mouse", "actions": []map[string]any{
+			moveTo(0), {"type": "pointerDown", "button": 0}, moveTo(pixels / 2), moveTo(pixels), {"type": "pointerUp", "button": 0},
+		}}}})
 }

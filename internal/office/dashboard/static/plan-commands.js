@@ -69,16 +69,35 @@ const PRESETS = {
 };
 
 /**
+ * Guests look for their table by its name alone, so new tables count on from those of all other blocks.
+ * @param {Drawing} drawing
+ * @param {Item[]} items new ones
+ * @returns {Item[]}
+ */
+function withFreeTables(drawing, items) {
+  const taken = new Set(drawing.items.flatMap((item) => item.kind === "tables" ? item.rows.map((row) => row.label) : []));
+  return items.map((item) => {
+    if (item.kind !== "tables") return item;
+    const rows = item.rows.map((row) => {
+      const label = freeName(row.label, taken);
+      taken.add(label);
+      return { ...row, label };
+    });
+    return { ...item, rows };
+  });
+}
+
+/**
  * Adds new items under names that no section has, and selects them.
  * @param {Drawing} drawing
  * @param {Item[]} items
  * @returns {Drawing}
  */
 function withNew(drawing, items) {
-  const taken = drawing.items.filter((item) => item.kind !== "shape").map((item) => item.name);
+  const taken = new Set(drawing.items.filter((item) => item.kind !== "shape").map((item) => item.name));
   const fresh = items.map((item) => {
     const name = item.kind === "shape" ? item.name : freeName(item.name, taken);
-    taken.push(name);
+    taken.add(name);
     const ofDate = MARKS.blocked | MARKS.blockChanged | MARKS.taken;
     const rows = item.rows.map((row) => ({ ...row, marks: row.marks.map((marks) => marks & ~ofDate) }));
     return keyed({ ...item, name, rows, was: "", id: "" });
@@ -109,6 +128,7 @@ export function add(preset, at) {
     const rows = fields ? [{ label: "A", tier: 0, seats: ["1"], marks: [0], at: [0, 0] }] : [];
     const tier = own.kind === "shape" ? 0 : drawing.items.filter((item) => item.kind === own.kind && !item.whole === !own.whole).at(-1)?.tier ?? 1;
     let [item] = await changed(drawing, [keyed({ outline: [0, 0], turn: 0, tier, rows, ...own })], fields);
+    if (item.kind === "tables") [item] = await changed(drawing, withFreeTables(drawing, [item]));
     if (isSign && drawing.items.length) { // buyers must be able to read it when they see the whole plan
       const factor = Math.max(boxOf(drawing.items).width / 20000, 1);
       item = transformed(item, new DOMMatrix().scale(factor, factor));
@@ -132,7 +152,7 @@ function copy(place) {
     const items = selectedItems(drawing);
     if (!items.length) return drawing;
     const matrix = place(items, drawing);
-    return withNew(drawing, await changed(drawing, items.map((item) => transformed(item, matrix))));
+    return withNew(drawing, await changed(drawing, withFreeTables(drawing, items).map((item) => transformed(item, matrix))));
   });
 }
 

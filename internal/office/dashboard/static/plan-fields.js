@@ -96,7 +96,7 @@ async function setTier(value) {
   const { seats, selected, tool } = state;
   await edit((drawing) => {
     const tier = value === NEW_TIER ? drawing.tiers.length + 1 : Number(value);
-    const name = freeName(`Category ${tier}`, drawing.tiers.map((other) => other.name));
+    const name = freeName(`Category ${tier}`, new Set(drawing.tiers.map((other) => other.name)));
     const next = value === NEW_TIER ? { ...drawing, tiers: [...drawing.tiers, { name }] } : drawing;
     /** @type {(marks: number) => number} */
     const withoutTier = (marks) => marks % (1 << TIER_SHIFT);

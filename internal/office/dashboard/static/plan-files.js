@@ -2,7 +2,7 @@
 import { setBackdrop } from "./plan-backdrop.js";
 import { fit } from "./plan-canvas.js";
 import { forgetDraft } from "./plan-draft.js";
-import { opened, TIER_SHIFT } from "./plan-model.js";
+import { opened, withTiers } from "./plan-model.js";
 import { all, ask, find, form, say, start } from "./plan-page.js";
 import { edit, enqueue, state } from "./plan-store.js";
 
@@ -28,19 +28,10 @@ export function closeDialog() {
  * @param {Drawing["tiers"]} fixed the price categories of the event
  * @returns {Drawing} one whose price categories begin with those
  */
-function withTiers(drawing, fixed) {
+function withFixedTiers(drawing, fixed) {
   const tiers = [...fixed, ...drawing.tiers.filter(({ name }) => !fixed.some((tier) => tier.name === name))];
   const numbers = [0, ...drawing.tiers.map(({ name }) => 1 + tiers.findIndex((tier) => tier.name === name))];
-  const items = drawing.items.map((item) => ({
-    ...item,
-    tier: numbers[item.tier],
-    rows: item.rows.map((row) => ({
-      ...row,
-      tier: numbers[row.tier],
-      marks: row.marks.map((marks) => marks % (1 << TIER_SHIFT) | numbers[marks >> TIER_SHIFT] << TIER_SHIFT),
-    })),
-  }));
-  return { tiers, items, byStage: drawing.byStage && !start.orderIsFixed };
+  return { ...withTiers(drawing, tiers, numbers), byStage: drawing.byStage && !start.orderIsFixed };
 }
 
 /** @param {Record<string, string | Blob>} source of a plan that replaces the drawing */
@@ -50,7 +41,7 @@ async function replaceDrawing(source) {
     const answer = await ask("open", source);
     if (answer.warnings) say(`Note: ${answer.warnings.join(". ")}.`);
     state.seats = new Map();
-    return opened(withTiers(answer.drawing, drawing.tiers.slice(0, state.fixedTiers)));
+    return opened(withFixedTiers(answer.drawing, drawing.tiers.slice(0, state.fixedTiers)));
   });
   fit();
 }

@@ -5,7 +5,7 @@ import { align, deleteSelected, duplicate, flip, mirror, reorder, spread, transf
 import { closeDialog, discard, download, save, showFiles } from "./plan-files.js";
 import { boxOf, SEAT_PITCH, shift } from "./plan-model.js";
 import { root, speak } from "./plan-page.js";
-import { removeSeats, selectSeatsOf, stepCursor, toggleCursor, widenSelection } from "./plan-seats.js";
+import { moveSeats, removeSeats, selectSeatsOf, stepCursor, toggleCursor, widenSelection } from "./plan-seats.js";
 import { enqueue, state, travel, update } from "./plan-store.js";
 import { itemsInOrder } from "./plan-summary.js";
 
@@ -79,20 +79,20 @@ const KEYS = {
   "delete": ACTIONS.delete,
   "backspace": ACTIONS.delete,
   "escape": () => update({ selected: new Set(), seats: new Map() }),
-  "arrowleft": (hasShift) => pressArrow(-1, 0, hasShift),
-  "arrowright": (hasShift) => pressArrow(1, 0, hasShift),
-  "arrowup": (hasShift) => pressArrow(0, -1, hasShift),
-  "arrowdown": (hasShift) => pressArrow(0, 1, hasShift),
 };
 
+/** @type {Record<string, import("./plan-model.js").Point>} */
+const ARROWS = { arrowleft: { x: -1, y: 0 }, arrowright: { x: 1, y: 0 }, arrowup: { x: 0, y: -1 }, arrowdown: { x: 0, y: 1 } };
+
 /**
- * @param {number} x
- * @param {number} y
+ * @param {import("./plan-model.js").Point} direction
  * @param {boolean} hasShift
+ * @param {boolean} hasCommand
  */
-function pressArrow(x, y, hasShift) {
+function pressArrow({ x, y }, hasShift, hasCommand) {
   const step = hasShift ? 4 * SEAT_PITCH : SEAT_PITCH / 5;
-  if (state.tool === "seats") stepCursor({ x, y }, hasShift);
+  if (hasCommand && state.seats.size) moveSeats({ x: x * step, y: y * step });
+  else if (state.tool === "seats") stepCursor({ x, y }, hasShift);
   else if (state.tool === "arrange" && state.selected.size) transformSelected(shift(x * step, y * step));
   else pan(-80 * x, -80 * y);
 }
@@ -106,6 +106,11 @@ function pressKey(event) {
     event.preventDefault();
     container.focus(); // an input applies its text first
     save();
+    return;
+  }
+  if (event.target === container && ARROWS[key]) {
+    event.preventDefault();
+    pressArrow(ARROWS[key], event.shiftKey, hasCommand);
     return;
   }
   const isTyping = event.target instanceof HTMLInputElement && event.target.type !== "checkbox";

@@ -185,12 +185,41 @@ export function withItems(drawing, items) {
 }
 
 /**
+ * @param {Drawing} drawing
+ * @param {Drawing["tiers"]} tiers replace its price categories
+ * @param {number[]} numbers the new number of each old one, after a 0
+ * @returns {Drawing}
+ */
+export function withTiers(drawing, tiers, numbers) {
+  const items = drawing.items.map((item) => ({
+    ...item,
+    tier: numbers[item.tier],
+    rows: item.rows.map((row) => ({
+      ...row,
+      tier: numbers[row.tier],
+      marks: row.marks.map((marks) => marks % (1 << TIER_SHIFT) | numbers[marks >> TIER_SHIFT] << TIER_SHIFT),
+    })),
+  }));
+  return { ...drawing, tiers, items };
+}
+
+/**
+ * @param {Drawing} drawing
+ * @param {number} tier the index of a price category, plus 1
+ * @returns {boolean} whether an item, a row or a seat refers to it
+ */
+export function usesTier(drawing, tier) {
+  return drawing.items.some((item) => item.tier === tier
+    || item.rows.some((row) => row.tier === tier || row.marks.some((marks) => marks >> TIER_SHIFT === tier)));
+}
+
+/**
  * @param {string} name
- * @param {string[]} taken
+ * @param {Set<string>} taken
  * @returns {string} the name, or the next one that is not taken: Box 2 after Box 1, and Block B after Block A
  */
 export function freeName(name, taken) {
-  while (taken.includes(name)) {
+  while (taken.has(name)) {
     if (/\d$/.test(name)) name = name.replace(/\d{1,9}$/, (digits) => String(Number(digits) + 1).padStart(digits.length, "0"));
     else if (/(^| )[A-Y]$/.test(name)) name = name.slice(0, -1) + String.fromCharCode(name.charCodeAt(name.length - 1) + 1);
     else name += " 2";

@@ -15,7 +15,7 @@ import { count, root } from "./plan-page.js";
  */
 
 const TIER_COLOURS = ["#4f5bd5", "#0d8a7d", "#b86e00", "#c93f70", "#2279bd", "#8f51d4", "#58820f", "#a85a2c", "#6a728b"];
-const ORDER_COLOURS = ["#15206e", "#2b3db5", "#4f6be0", "#7f9bf0", "#a9bef5"];
+const ORDER_COLOURS = ["#d1343f", "#c2660a", "#58820f", "#2279bd", "#6a728b"]; // warm to cold, on a light or a dark ground
 const SEAT_RADIUS = 100;
 const WHEELCHAIR = new Path2D("M-15-60v50h45l20 45M-30-20a40 40 0 1 0 50 60");
 

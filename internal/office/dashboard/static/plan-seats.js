@@ -145,7 +145,8 @@ export function removeSeats() {
  * @param {Point} by
  * @returns {Promise<void>}
  */
-function moveSeats({ x, y }) {
+export function moveSeats({ x, y }) {
+  cursor = undefined; // its seat may move away
   return editSeats((row, i) => {
     row.at[2 * i] += Math.round(x);
     row.at[2 * i + 1] += Math.round(y);

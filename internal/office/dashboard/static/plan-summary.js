@@ -1,7 +1,7 @@
 // The parts of the seating plan editor that describe the whole plan: capacity, price categories, selling order and problems.
-import { fit } from "./plan-canvas.js";
+import { container, fit } from "./plan-canvas.js";
 import { sellByStage } from "./plan-commands.js";
-import { boxAround, boxOf, capacityOf } from "./plan-model.js";
+import { boxAround, boxOf, capacityOf, usesTier, withTiers } from "./plan-model.js";
 import { all, count, find, root } from "./plan-page.js";
 import { colourOf } from "./plan-paint.js";
 import { selectSeatsOf } from "./plan-seats.js";
@@ -20,6 +20,26 @@ const itemList = find("#plan-items", HTMLSelectElement);
 const byStage = document.querySelector("#plan-by-stage");
 
 /**
+ * @param {import("./plan-model.js").Drawing} drawing
+ * @param {number} index of a price category
+ * @returns {boolean}
+ */
+function isRemovable(drawing, index) {
+  const isOwn = index >= state.fixedTiers && index < drawing.tiers.length;
+  return isOwn && drawing.tiers.length > 1 && !usesTier(drawing, index + 1);
+}
+
+/** @param {number} index of a price category */
+function removeTier(index) {
+  container.focus(); // the button is about to go
+  edit((drawing) => {
+    if (!isRemovable(drawing, index)) return drawing;
+    const numbers = [0, ...drawing.tiers.map((_, i) => i < index ? i + 1 : i)];
+    return withTiers(drawing, drawing.tiers.filter((_, i) => i !== index), numbers);
+  });
+}
+
+/**
  * @param {number} index
  * @returns {HTMLElement}
  */
@@ -33,7 +53,10 @@ function newTierEntry(index) {
     const name = input.value.trim();
     edit((drawing) => ({ ...drawing, tiers: drawing.tiers.map((tier, i) => i === index ? { name } : tier) }));
   });
-  entry.append(swatch, input, document.createElement("span"));
+  const remove = Object.assign(document.createElement("button"), { textContent: "Remove" });
+  remove.setAttribute("aria-label", `Remove price category ${index + 1}`);
+  remove.addEventListener("click", () => removeTier(index));
+  entry.append(swatch, input, document.createElement("span"), remove);
   return entry;
 }
 
@@ -43,9 +66,12 @@ function showTiers() {
   while (tierList.children.length > tiers.length) tierList.lastElementChild?.remove();
   while (tierList.children.length < tiers.length) tierList.append(newTierEntry(tierList.children.length));
   tiers.forEach(({ name }, i) => {
-    const [, input, capacity] = tierList.children[i].children;
+    const [, input, capacity, remove] = tierList.children[i].children;
     if (input instanceof HTMLInputElement && input.defaultValue !== name) Object.assign(input, { defaultValue: name, value: name });
     capacity.textContent = count(state.report.capacity[i] ?? 0);
+    const isUnused = !state.report.capacity[i] && isRemovable(state.drawing, i); // the report saves a search of all seats
+    capacity.toggleAttribute("hidden", isUnused);
+    remove.toggleAttribute("hidden", !isUnused);
   });
 }
 
