@@ -170,6 +170,28 @@ function paintTable(c, name, seats, pitch) {
 }
 
 /**
+ * Paints each row as a line. If the lines would blur into one colour, it fills the block, which is much faster.
+ * @param {CanvasRenderingContext2D} c
+ * @param {Item} item
+ * @param {number} pitch
+ * @param {string | undefined} colour replaces those of the tiers
+ */
+function paintRuns(c, item, pitch, colour) {
+  const figure = figureOf(item);
+  figure.runs ??= runsOf(item);
+  const isFilled = pitch < 2 && item.kind === "rows" && figure.runs.size === 1;
+  c.lineWidth = 2 * SEAT_RADIUS;
+  c.globalAlpha = isFilled ? 0.7 : 1;
+  for (const [tier, path] of figure.runs) {
+    c.fillStyle = colour ?? colourOf(tier);
+    c.strokeStyle = c.fillStyle;
+    if (isFilled) c.fill(figure.outline);
+    else c.stroke(path);
+  }
+  c.globalAlpha = 1;
+}
+
+/**
  * @param {CanvasRenderingContext2D} c
  * @param {Item} item
  * @param {Look} look
@@ -199,12 +221,7 @@ export function paintItem(c, item, look) {
   if (pitch >= (look.isLarge ? 9 : 4.5)) {
     paintSeats(c, item, look, colour);
   } else {
-    figure.runs ??= runsOf(item);
-    c.lineWidth = 2 * SEAT_RADIUS;
-    for (const [tier, path] of figure.runs) {
-      c.strokeStyle = colour ?? colourOf(tier);
-      c.stroke(path);
-    }
+    paintRuns(c, item, pitch, colour);
   }
   if (figure.box.width * scale > 4 * item.name.length) paintName(c, item, name, scale);
 }
