@@ -23,7 +23,7 @@ const optional = new Set([
   'overflow: clip', 'user-select', // each has a fallback beside it
   '@property', // only rules that @supports guards use the properties
   '.inert', // the shop ignores answers that change after a payment has begun
-  '.added', '.bytes', '.capture', '.changed', '.isValid', '.skipped', // fields of other objects
+  '.added', '.bytes', '.capture', '.changed', '.isValid', '.removed', '.rotation', '.skipped', // fields of other objects
 ]);
 
 // lacking returns the oldest browsers that lack a feature of the data. A prefixed form does not count.
