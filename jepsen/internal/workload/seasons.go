@@ -90,7 +90,10 @@ func (load *seasonLoad) openClub(s *script) {
 	file.Spec.HoldRules.HoldTTLMs = voucherHoldMs
 	file.Spec.HoldRules.PayWindowMs = voucherHoldMs
 	s.step("create the show", func(ctx context.Context) error {
-		_, err := eventplan.Apply(ctx, s.Client, file, eventplan.Confirm())
+		plan, err := eventplan.PlanFile(ctx, s.Client, file)
+		if err == nil {
+			_, err = plan.Apply(ctx, s.Client, eventplan.Confirm())
+		}
 		return err
 	})
 	for i := range load.events {
