@@ -78,9 +78,11 @@ func (m *Machine) fillHoldResult(c *command.Hold, outcome holdfast.Outcome) {
 			m.addBillToResult(e, holdfast.HoldID(c.ID))
 		}
 		m.addBuyerToResult(e, c.Buyer, outcome)
-		allocation := m.allocationFor(e, c.Allocation, m.state.accessCodes.Find(e.index, c.Code))
-		m.addSeatConflictsToResult(e,
-			&seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, outcome)
+		if outcome != holdfast.OK {
+			allocation := m.allocationFor(e, c.Allocation, m.state.accessCodes.Find(e.index, c.Code))
+			m.addSeatConflictsToResult(e,
+				&seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, outcome)
+		}
 	}
 }
 

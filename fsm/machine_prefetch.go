@@ -19,6 +19,9 @@ const prefetchBatchSize = 32
 
 // prefetch loads the data that the commands will need into the CPU cache.
 func (m *Machine) prefetch(cmds [][]byte) {
+	if len(cmds) < 2 { // there are no other commands whose reads could overlap
+		return
+	}
 	reads := &m.toPrefetch
 	reads.indexReads = reads.indexReads[:0]
 	reads.holdHashes = reads.holdHashes[:0]
@@ -64,16 +67,18 @@ func (m *Machine) planReads(cmd []byte) {
 	if index := m.state.commandOutcomes.IndexFor(id); index != nil {
 		reads.indexReads = append(reads.indexReads, indexRead{index, container.HashID(m.hashSeed, id)})
 	}
-	if !command.KindOf(cmd).IsClaim() {
+	kind := command.KindOf(cmd)
+	if !kind.IsClaim() {
 		return
 	}
-	hash := container.HashID(m.hashSeed, command.HoldOf(cmd))
+	hold := command.HoldOf(cmd)
+	hash := container.HashID(m.hashSeed, hold)
 	reads.indexReads = append(reads.indexReads, indexRead{&m.holdByID.Cells, hash})
-	if command.KindOf(cmd) == command.KindSell {
-		codeHash := m.hashOrderCode(candidateCode(command.HoldOf(cmd), 0))
+	if kind == command.KindSell {
+		codeHash := m.hashOrderCode(candidateCode(hold, 0))
 		reads.indexReads = append(reads.indexReads, indexRead{&m.orderByCode.Cells, codeHash})
 	}
-	if command.KindOf(cmd) != command.KindHold {
+	if kind != command.KindHold {
 		reads.holdHashes = append(reads.holdHashes, hash)
 		return
 	}

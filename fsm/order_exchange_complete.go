@@ -32,7 +32,7 @@ func (m *Machine) sellChange(e *event, slot holdSlot, payment paymentSlot, c *co
 		m.completeChange(e, slot, &plan, holdfast.SoldWithoutCharge, 0)
 		return holdfast.OK
 	}
-	if outcome := m.checkSale(e, h, c, payment); outcome != holdfast.OK {
+	if outcome := m.checkSale(e, h, c, payment, new(m.quoteOfSale(e, h, payment, c))); outcome != holdfast.OK {
 		return outcome
 	}
 	m.state.payments.Edit(payment).Traits[holdfast.Card] = c.Traits[holdfast.Card]

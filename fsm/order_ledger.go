@@ -218,7 +218,9 @@ func (s *state) sumLines(o *orderRecord, q *eventspec.Quote, tickets ticketSet, 
 		}
 	}
 	if orderFee {
-		addLine(&sum, &fees, q, q.OrderFee(), false)
+		if line := q.OrderFee(); line != (eventspec.Line{}) {
+			addLine(&sum, &fees, q, line, false)
+		}
 	}
 	sum.taxed = sum.taxed.plus(fees)
 	return sum, fees
@@ -428,8 +430,10 @@ func (s *state) eachEntryPart(o *orderRecord, q *eventspec.Quote, entry *entryRe
 		}
 	}
 	if entry.OrderFee {
-		amounts, _ := signed(q.OrderFee())
-		add(holdfast.PartOrderFee, q.Rates[eventspec.TaxOnFees], amounts)
+		if line := q.OrderFee(); line != (eventspec.Line{}) {
+			amounts, _ := signed(line)
+			add(holdfast.PartOrderFee, q.Rates[eventspec.TaxOnFees], amounts)
+		}
 	}
 	if !entry.hasSums() && entry.Rounding == [eventspec.TaxClasses]int16{} { // as in every first sale
 		return

@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/container"
@@ -34,7 +35,8 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	if o := m.checkCheckoutOf(h); o != holdfast.OK {
 		return o
 	}
-	if o := m.checkSale(e, h, c, payment); o != holdfast.OK {
+	quote := m.quoteOfSale(e, h, payment, c)
+	if o := m.checkSale(e, h, c, payment, &quote); o != holdfast.OK {
 		return o
 	}
 
@@ -60,7 +62,7 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 		m.sellPaid(e, slot, payment, c.Payment)
 		m.setCaptureDeadline(payment, c.CaptureBeforeMs)
 	default:
-		m.sellWithoutPayment(e, slot, payment, c)
+		m.sellWithoutPayment(e, slot, payment, c, &quote)
 	}
 	return holdfast.OK
 }
@@ -87,8 +89,11 @@ func (m *Machine) paysUnpaidOrder(h *holdRecord, c *command.Sell) bool {
 	return m.state.orders.At(h.Order).State == holdfast.OrderUnpaid && c.SaleKind == holdfast.SoldByPayment
 }
 
-// checkSale returns OK if the Sell command c is valid for the hold, and otherwise the reason for refusing it.
-func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment paymentSlot) holdfast.Outcome {
+// checkSale returns OK if the Sell command c is valid for the hold, and otherwise the reason for refusing it. quote is
+// that of quoteOfSale.
+func (m *Machine) checkSale(
+	e *event, h *holdRecord, c *command.Sell, payment paymentSlot, quote *eventspec.Quote,
+) holdfast.Outcome {
 	paidSale := c.SaleKind == holdfast.SoldByPayment
 	hasPaymentRules := e.paymentRules.Enabled()
 	// Nothing should be paid for an attempt whose total is zero. If the command reports a payment anyway, it is refused
@@ -97,7 +102,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment pa
 		m.state.payments.At(payment).Captured == 0
 	promo := m.checkPromo(m.dateOfPromo(e, h, c.Promo), c.Promo, payment)
 	promoValid := promo != holdfast.PromoUnknown
-	total := m.saleTotal(e, h, payment, c)
+	total := m.saleTotal(e, h, payment, c, quote)
 	due := total
 	if c.SaleKind == holdfast.SoldWithoutCharge {
 		due = 0
@@ -133,15 +138,22 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment pa
 	return holdfast.OK
 }
 
-// saleTotal returns the price of a hold, less its vouchers. If there is a payment attempt, that is the price fixed when the attempt
-// began. Otherwise it is computed with the event's current fees and tax.
-func (m *Machine) saleTotal(e *event, h *holdRecord, payment paymentSlot, c *command.Sell) int64 {
+// quoteOfSale returns the bill of a hold. If there is a payment attempt, that is the bill fixed when the attempt began.
+// Otherwise it is computed with the event's current fees and tax.
+func (m *Machine) quoteOfSale(e *event, h *holdRecord, payment paymentSlot, c *command.Sell) eventspec.Quote {
+	if payment != 0 {
+		return m.state.payments.At(payment).Quote
+	}
+	return m.quote(e, h, c.Discount())
+}
+
+// saleTotal returns the price of a hold, less its vouchers. quote is that of quoteOfSale.
+func (m *Machine) saleTotal(e *event, h *holdRecord, payment paymentSlot, c *command.Sell, quote *eventspec.Quote) int64 {
 	switch {
 	case payment != 0:
 		return m.state.payments.At(payment).chargeMinor()
 	case e.paymentRules.Enabled(), c.SaleKind.ByStaff():
-		total := m.quote(e, h, c.Discount()).TotalMinor
-		return total - m.state.voucherPart(h, total)
+		return quote.TotalMinor - m.state.voucherPart(h, quote.TotalMinor)
 	}
 	return m.plainPrice(h)
 }
@@ -218,10 +230,10 @@ func (m *Machine) markPaid(order orderSlot) {
 
 // sellWithoutPayment turns a hold into an order that has no payment in the shard: it is free of charge, paid by
 // vouchers, sold by staff, or the event has no payment rules.
-func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlot, c *command.Sell) {
+func (m *Machine) sellWithoutPayment(e *event, slot holdSlot, payment paymentSlot, c *command.Sell, quote *eventspec.Quote) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
-	details := orderDetails{Quote: m.quote(e, &h, c.Discount()), Promo: c.Promo}
+	details := orderDetails{Quote: *quote, Promo: c.Promo}
 	address := c.EmailHash
 	voucherMinor := m.state.voucherPart(&h, details.Quote.TotalMinor)
 	basket := m.beginBasketSale(h.ID, c.Discount())

@@ -67,12 +67,16 @@ func (s *state) storePaymentAtSale(order orderSlot) {
 		return
 	}
 	details := s.detailsOf(o)
-	_, vouchers := s.paidByVouchers(&details)
 	p := orderPayment{AtMs: o.SoldAtMs, Cashier: o.Cashier, Method: o.Kind.Method(), IsAtSale: true,
 		AmountMinor: details.Quote.TotalMinor - s.exchangeCreditOf(o) - s.voucherShareOf(o, &details)}
 	if p.AmountMinor <= 0 {
 		return
 	}
+	if details.Payments == 0 {
+		s.orderPayments.Append(&s.storeDetails(order).Payments, p)
+		return
+	}
+	_, vouchers := s.paidByVouchers(&details)
 	all := s.orderPayments.Values(details.Payments)
 	if s.isInvoiced(&details) {
 		days := cmp.Or(s.eventOf(o).letterheadFor(o.Receipt).Seller.InvoiceDays, eventspec.InvoiceDaysDefault)

@@ -126,6 +126,9 @@ func (s *state) isAtCounter(h *holdRecord) bool {
 func (s *state) voucherPart(h *holdRecord, totalMinor int64) int64 {
 	e := s.events[h.Event]
 	uses, _ := e.voucherUsesOf(h.ID)
+	if len(uses) == 0 {
+		return 0
+	}
 	rest := totalMinor
 	for _, u := range uses {
 		if u.Step == command.VoucherConfirm {

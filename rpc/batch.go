@@ -33,9 +33,7 @@ func checkBatch(d *command.Decoder, b *api.Batch) (summary batchSummary, err err
 	emailOrder := command.KindFor[command.EmailOrder]()
 	for rest := b.GetCommands(); len(rest) > 0; {
 		var cmd []byte
-		if cmd, rest, err = command.Split(rest); err != nil {
-			return summary, err
-		}
+		cmd, rest = command.SplitValid(rest)
 		kind := command.KindOf(cmd)
 		summary.AllPriority = summary.AllPriority && kind.HasPriority()
 		summary.AllFromBuyers = summary.AllFromBuyers && permission.IsBuyerCommand(cmd)

@@ -38,8 +38,8 @@ func (s DaySet) Len() int { return bits.OnesCount16(uint16(s)) }
 // All yields the days in rising order.
 func (s DaySet) All() iter.Seq[int] {
 	return func(yield func(int) bool) {
-		for day := range DaysMax {
-			if s.Has(day) && !yield(day) {
+		for rest := uint16(s); rest != 0; rest &= rest - 1 {
+			if !yield(bits.TrailingZeros16(rest)) {
 				return
 			}
 		}

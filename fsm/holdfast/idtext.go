@@ -52,30 +52,24 @@ func ParseEffectID(s string) (EffectID, error) {
 	return EffectID(n), nil
 }
 
-// parseHexID parses a 16-byte id. It accepts only the output of T's String method, in any letter case.
-func parseHexID[T interface {
-	~[16]byte
-	fmt.Stringer
-}](prefix, noun, s string) (T, error) {
-	var id T
-	digits := strings.TrimPrefix(strings.ToLower(s), prefix)
-	if len(digits) == hex.EncodedLen(len(id)) {
-		raw, _ := hex.DecodeString(digits)
-		copy(id[:], raw)
-	}
-	if id.String() != strings.ToLower(s) {
-		article := "a"
-		if strings.ContainsAny(noun[:1], "aeiou") {
-			article = "an"
-		}
-		return T{}, &Error{
-			Kind: Invalid,
-			Op:   "parse " + noun + " id",
-			Message: fmt.Sprintf("%q is not %s %s id like %s and %d hex digits",
-				s, article, noun, prefix, hex.EncodedLen(len(id))),
+// parseHexID parses a 16-byte id: the prefix and 32 hex digits, in any letter case.
+func parseHexID[T ~[16]byte](prefix, noun, s string) (T, error) {
+	var id [16]byte
+	if digits, ok := strings.CutPrefix(strings.ToLower(s), prefix); ok && len(digits) == hex.EncodedLen(len(id)) {
+		if _, err := hex.Decode(id[:], []byte(digits)); err == nil {
+			return T(id), nil
 		}
 	}
-	return id, nil
+	article := "a"
+	if strings.ContainsAny(noun[:1], "aeiou") {
+		article = "an"
+	}
+	return T{}, &Error{
+		Kind: Invalid,
+		Op:   "parse " + noun + " id",
+		Message: fmt.Sprintf("%q is not %s %s id like %s and %d hex digits",
+			s, article, noun, prefix, hex.EncodedLen(len(id))),
+	}
 }
 
 // MarshalText returns the id as String does.

@@ -142,8 +142,7 @@ func (t *Table) Add(id holdfast.CommandID, fingerprint uint32, outcome holdfast.
 		w.index = container.NewIndex[entrySlot](expected+expected/8, t.indexPool)
 		t.newestSpan = span
 	}
-	w.entries.Grow(n + 1)
-	*w.entries.Edit(uint32(n)) = entry{[idSuffixBytes]byte(id[5:]), outcome, fingerprint}
+	container.Append(&w.entries, entry{[idSuffixBytes]byte(id[5:]), outcome, fingerprint})
 	w.index.Add(container.HashID(t.seed, id), entrySlot(n+1))
 	t.count++
 }

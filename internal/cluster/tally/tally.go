@@ -62,7 +62,7 @@ func (s *Shard) RecordAnswers(entry []byte, out *command.Output, latency time.Du
 	resultStart := uint32(0)
 	for _, end := range out.Ends {
 		var cmd []byte
-		cmd, rest, _ = command.Split(rest)
+		cmd, rest = command.SplitValid(rest)
 		kind := command.KindOf(cmd)
 		outcome := holdfast.Outcome(out.Results[resultStart+outcomeOffset])
 		if s.outcomes[kind] == nil {
@@ -86,7 +86,7 @@ func LogCommands(log *slog.Logger, at holdfast.LogPosition, entry []byte, out *c
 	resultStart := uint32(0)
 	for _, end := range out.Ends {
 		var cmd []byte
-		cmd, rest, _ = command.Split(rest)
+		cmd, rest = command.SplitValid(rest)
 		args := []any{
 			"shard",
 			uint32(at.Shard),

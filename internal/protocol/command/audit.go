@@ -41,6 +41,11 @@ func WithoutSecrets(cmd []byte) []byte {
 	if KindOf(cmd).IsClaim() { // claims have no secrets, and a sale by invoice is too frequent for reflection
 		return bytes.Clone(cmd)
 	}
+	return withoutSecretFields(cmd)
+}
+
+// withoutSecretFields is a function of its own because its loop moves cmd to the heap, also if the loop does not run.
+func withoutSecretFields(cmd []byte) []byte {
 	for field := range reflect.TypeOf(table[KindOf(cmd)].zero).Elem().Fields() {
 		if field.Tag.Get("audit") != "secret" {
 			continue

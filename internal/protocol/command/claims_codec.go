@@ -215,8 +215,11 @@ func HoldOf(cmd []byte) holdfast.HoldID {
 
 // SaleKindOf returns how the order in an encoded Sell command is paid.
 func SaleKindOf(cmd []byte) holdfast.SaleKind {
-	if KindOf(cmd) == KindSell && len(cmd) > bodyOffset(cmd)+16 { // the sale kind is the byte after the 16-byte hold id
-		return holdfast.SaleKind(cmd[bodyOffset(cmd)+16])
+	if KindOf(cmd) != KindSell {
+		return 0
+	}
+	if at := bodyOffset(cmd) + 16; at < len(cmd) { // the sale kind is the byte after the 16-byte hold id
+		return holdfast.SaleKind(cmd[at])
 	}
 	return 0
 }

@@ -115,6 +115,15 @@ func Split(b []byte) (cmd, rest []byte, err error) {
 	return b[:n:n], b[n:], nil
 }
 
+// SplitValid is Split for commands that Split has accepted before. It checks nothing, and may panic on other bytes.
+func SplitValid(b []byte) (cmd, rest []byte) {
+	if n := int(binary.LittleEndian.Uint16(b)); n != longLengthMarker {
+		return b[2 : 2+n : 2+n], b[2+n:]
+	}
+	n := int(binary.LittleEndian.Uint32(b[2:]))
+	return b[6 : 6+n : 6+n], b[6+n:]
+}
+
 // Append appends the encoding of c to b, and sets c's Kind. It does not validate c; Decoder.Check does. It panics if c's
 // type is not declared.
 func Append(b []byte, c Command) []byte {
@@ -166,11 +175,10 @@ func Encode(c Command) []byte {
 
 // KindOf returns the kind of an encoded command, or 0 if it names none. cmd must not include the length prefix.
 func KindOf(cmd []byte) Kind {
-	kind := Kind(cmd[0] &^ keyFlag)
-	if kind == 0 && len(cmd) > headerBytes && Kind(cmd[headerBytes]) >= highKindMin {
+	if cmd[0]&^keyFlag == 0 && len(cmd) > headerBytes && Kind(cmd[headerBytes]) >= highKindMin {
 		return Kind(cmd[headerBytes])
 	}
-	return kind
+	return Kind(cmd[0] &^ keyFlag)
 }
 
 // IDOf returns the id of an encoded command. cmd must be a single command, as Split returns it.
@@ -203,11 +211,12 @@ func IntentOf(cmd []byte) (Kind, [16]byte) {
 	if len(cmd) < headerBytes || len(cmd) < bodyOffset(cmd) {
 		return 0, [16]byte{}
 	}
-	if body := cmd[bodyOffset(cmd):]; KindOf(cmd) == KindSell && len(body) >= len(holdfast.HoldID{}) {
-		return KindSell, HoldOf(cmd) // a hold is sold once, so all that name it say the same
+	body := cmd[bodyOffset(cmd):]
+	if KindOf(cmd) == KindSell && len(body) >= len(holdfast.HoldID{}) {
+		return KindSell, [16]byte(body) // a hold is sold once, so all that name it say the same
 	}
 	contents := binary.LittleEndian.AppendUint32(make([]byte, 0, 256), uint32(EventOf(cmd)))
-	sum := sha256.Sum256(append(contents, cmd[bodyOffset(cmd):]...))
+	sum := sha256.Sum256(append(contents, body...))
 	return KindOf(cmd), [16]byte(sum[:])
 }
 

@@ -33,7 +33,7 @@ func (r *reader) fail(field, format string, args ...any) {
 
 // check records err, unless there was an error before.
 func (r *reader) check(err error) {
-	if r.err == nil {
+	if err != nil && r.err == nil {
 		r.err = err
 	}
 }
@@ -60,12 +60,12 @@ func (r *reader) take(n int) []byte {
 var zeros [256]byte
 
 func (r *reader) header() Header {
-	kind := r.u8()
-	h := Header{Kind: Kind(kind &^ keyFlag), ID: r.id16(), Event: holdfast.EventID(r.u32())}
+	b := r.take(headerBytes)
+	h := Header{Kind: Kind(b[0] &^ keyFlag), ID: IDOf(b), Event: EventOf(b)}
 	if h.Kind == 0 {
 		h.Kind = Kind(r.u8())
 	}
-	if kind&keyFlag != 0 {
+	if HasKey(b) {
 		h.IdempotencyKey = r.id16()
 		if h.IdempotencyKey == (holdfast.IdempotencyKey{}) {
 			r.fail("idempotency key", "the key has only zeros")
@@ -74,7 +74,17 @@ func (r *reader) header() Header {
 	return h
 }
 
-func (r *reader) u8() uint8      { return r.take(1)[0] }
+// u8 reads about half of all fields, so it saves the call of take.
+func (r *reader) u8() uint8 {
+	if r.err != nil || len(r.b) == 0 {
+		r.fail("body", "cut off")
+		return 0
+	}
+	v := r.b[0]
+	r.b = r.b[1:]
+	return v
+}
+
 func (r *reader) u16() uint16    { return binary.LittleEndian.Uint16(r.take(2)) }
 func (r *reader) u32() uint32    { return binary.LittleEndian.Uint32(r.take(4)) }
 func (r *reader) u64() uint64    { return binary.LittleEndian.Uint64(r.take(8)) }
@@ -144,7 +154,11 @@ func appendString(b []byte, s string) []byte {
 // textNoCopy reads a string without copying it, which saves an allocation for each payment reference. The string shares
 // the memory of the command, and is valid until that memory is reused.
 func (r *reader) textNoCopy(field string, max int) string {
-	b := r.take(int(r.u8()))
+	length := r.u8()
+	if length == 0 {
+		return ""
+	}
+	b := r.take(int(length))
 	s := unsafe.String(unsafe.SliceData(b), len(b))
 	r.check(validText(field, s, 0, max))
 	if r.err != nil {
@@ -163,8 +177,9 @@ func appendMoney(b []byte, m holdfast.Money) []byte {
 // money reads an amount and its currency. The argument is the currency decoded last time. If the new currency is the
 // same, that string is reused to avoid an allocation.
 func (r *reader) money(previous holdfast.Currency) holdfast.Money {
-	m := holdfast.Money{AmountMinor: int64(r.u64()), Currency: previous}
-	if code := r.take(3); string(code) != string(previous) {
+	b := r.take(8 + 3)
+	m := holdfast.Money{AmountMinor: int64(binary.LittleEndian.Uint64(b)), Currency: previous}
+	if code := b[8:]; string(code) != string(previous) {
 		m.Currency = holdfast.Currency(code)
 	}
 	r.check(validMoney(m))

@@ -43,6 +43,9 @@ func FuzzSplit(f *testing.F) {
 		if !bytes.Equal(append(append(b[:head:head], cmd...), rest...), b) {
 			t.Fatal("the parts differ from the whole")
 		}
+		if gotCmd, gotRest := command.SplitValid(b); !bytes.Equal(gotCmd, cmd) || !bytes.Equal(gotRest, rest) {
+			t.Fatal("SplitValid differs from Split")
+		}
 	})
 }
 

@@ -170,7 +170,9 @@ func (r *Result) Append(b []byte) []byte {
 	if fields&hasVersion != 0 {
 		b = binary.LittleEndian.AppendUint32(b, r.Version)
 	}
-	b = r.appendQueueAndOrder(b, fields)
+	if fields >= hasQueueNumber {
+		b = r.appendQueueAndOrder(b, fields)
+	}
 	binary.LittleEndian.PutUint16(b[at:], uint16(len(b)-at-2))
 	return b
 }
@@ -195,6 +197,14 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 	if fields&hasEffect != 0 {
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.Effect))
 	}
+	if fields >= hasEntries {
+		b = r.appendDetails(b, fields)
+	}
+	return b
+}
+
+// appendDetails encodes the result's Entries and the fields that follow it, and appends them to b.
+func (r *Result) appendDetails(b []byte, fields uint32) []byte {
 	if fields&hasEntries != 0 {
 		b = append(b, byte(len(r.Entries)))
 		for _, e := range r.Entries {
@@ -326,7 +336,9 @@ func DecodeResult(b []byte, result *Result) (rest []byte, err error) {
 	if fields&hasVersion != 0 {
 		result.Version = r.u32()
 	}
-	r.queueAndOrder(result, fields)
+	if fields >= hasQueueNumber {
+		r.queueAndOrder(result, fields)
+	}
 	if r.err == nil && (result.Outcome == 0 || result.fields() != fields) {
 		r.fail("result", "outcome %d with fields %#x, of which %#x say something",
 			result.Outcome, fields, result.fields())
@@ -354,6 +366,13 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 	if fields&hasEffect != 0 {
 		result.Effect = holdfast.EffectID(r.u64())
 	}
+	if fields >= hasEntries {
+		r.details(result, fields)
+	}
+}
+
+// details decodes the result's Entries and the fields that follow it.
+func (r *reader) details(result *Result, fields uint32) {
 	if fields&hasEntries != 0 {
 		result.Entries = make([]JoinedQueueEntry, r.u8())
 		for i := range result.Entries {

@@ -24,13 +24,12 @@ func SpecVersionOf(cmd []byte) uint32 {
 // cutSpecVersion also returns the rest of the command, for fingerprints: a request stays the same if only the version
 // or the buyer's network differs. rest need not be a valid command.
 func cutSpecVersion(cmd []byte) (version uint32, rest []byte) {
-	count := bodyOffset(cmd) + 16 + 1 // the selections follow the buyer and the allocation
+	const buyerAndAllocation, hold = 16 + 1, 16 // bytes before the selections
 	switch kind := KindOf(cmd); {
 	case kind == KindSwap:
-		count += 16 // the hold
-		fallthrough
+		return cutTrailer(cmd, bodyOffset(cmd)+buyerAndAllocation+hold)
 	case kind == KindHold:
-		return cutTrailer(cmd, count)
+		return cutTrailer(cmd, bodyOffset(cmd)+buyerAndAllocation)
 	case table[kind].isVersioned:
 		if c, err := Decode(cmd); err == nil {
 			version = c.(versioned).takeSpecVersion()

@@ -53,6 +53,9 @@ func (a *Array[T]) Edit(i uint32) *T { return (*T)(a.pages.edit(i)) }
 // Grow extends the array to length n. The new items have the zero value.
 func (a *Array[T]) Grow(n int) { a.pages.grow(n, (*T)(nil)) }
 
+// Append adds an item to the end of an array.
+func Append[T any](a *Array[T], item T) { *(*T)(a.pages.push((*T)(nil))) = item }
+
 // FreezeArray returns a read-only view of the current items. The view stays valid until pin.Release is called.
 func FreezeArray[T any](a *Array[T], pin *Pin) Array[T] { return Array[T]{a.pages.freeze(pin)} }
 

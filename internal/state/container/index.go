@@ -140,17 +140,9 @@ func (x *Cells) moveCells() {
 	next := uint32(0) // position after the cell that this step appended last
 	for n := 0; ; n++ {
 		cell := x.old.at(x.moved)
-		if cell == 0 || x.old.home(cell) == x.moved {
-			if x.moved >= x.old.size {
-				if last := x.moved / cellsPerPage; int(last) < len(x.old.pages) {
-					x.recycle(x.old.pages[last])
-				}
-				x.old = hashTable{}
-				x.moved = 0
-				return
-			}
-			if n >= cellsMovedPerAdd {
-				return
+		if n >= cellsMovedPerAdd || x.moved >= x.old.size {
+			if cell == 0 || x.old.home(cell) == x.moved {
+				break
 			}
 		}
 		if cell != 0 {
@@ -167,6 +159,13 @@ func (x *Cells) moveCells() {
 			x.recycle(x.old.pages[done])
 			x.old.pages[done] = nil
 		}
+	}
+	if x.moved >= x.old.size {
+		if last := x.moved / cellsPerPage; int(last) < len(x.old.pages) {
+			x.recycle(x.old.pages[last])
+		}
+		x.old = hashTable{}
+		x.moved = 0
 	}
 }
 
@@ -217,12 +216,13 @@ func (t *hashTable) insert(cell uint64, pool *Pool[uint64]) {
 	for i := t.home(cell); ; {
 		page := t.page(i, pool)
 		for at, here := range page[i%cellsPerPage:] {
-			if here > cell || here == 0 {
+			switch {
+			case here == 0:
+				page[i%cellsPerPage+uint32(at)] = cell
+				return
+			case here > cell:
 				page[i%cellsPerPage+uint32(at)] = cell
 				cell = here
-			}
-			if cell == 0 {
-				return
 			}
 		}
 		i += cellsPerPage - i%cellsPerPage
@@ -245,16 +245,23 @@ func (t *hashTable) remove(i uint32) {
 
 // page returns the page that contains cell i, allocating the page if necessary.
 func (t *hashTable) page(i uint32, pool *Pool[uint64]) []uint64 {
-	k := int(i / cellsPerPage)
+	if k := int(i / cellsPerPage); k < len(t.pages) && t.pages[k] != nil {
+		return t.pages[k]
+	}
+	return t.addPage(int(i/cellsPerPage), pool)
+}
+
+// addPage allocates page k, which must not exist yet.
+func (t *hashTable) addPage(k int, pool *Pool[uint64]) []uint64 {
 	if t.pages == nil {
 		t.pages = make([][]uint64, (t.size-1)/cellsPerPage+1, t.size/cellsPerPage+2)
 	}
 	if k == len(t.pages) {
 		t.pages = append(t.pages, nil)
 	}
-	if t.pages[k] == nil && pool != nil {
+	if pool != nil {
 		t.pages[k] = pool.Take(cellsPerPage)
-	} else if t.pages[k] == nil {
+	} else {
 		t.pages[k] = make([]uint64, cellsPerPage)
 	}
 	return t.pages[k]

@@ -53,15 +53,25 @@ func (a *pagedArray) edit(i uint32) unsafe.Pointer {
 
 // grow extends the array to n items. itemPointer is a nil pointer to their type.
 func (a *pagedArray) grow(n int, itemPointer any) {
-	if n != int(a.count)+1 || a.count&(1<<a.shift-1) == 0 || a.views != nil || a.frozen {
+	if n == int(a.count)+1 {
+		a.push(itemPointer)
+	} else {
 		a.growPages(n, itemPointer)
-		return
 	}
-	// Nearly every call adds one item to a last page that has room, and that no view shares.
+}
+
+// push adds one item with the zero value, and returns its address for writing.
+func (a *pagedArray) push(itemPointer any) unsafe.Pointer {
+	if a.count&(1<<a.shift-1) == 0 || a.views != nil || a.frozen {
+		a.growPages(int(a.count)+1, itemPointer)
+		return a.edit(a.count - 1)
+	}
+	// Nearly always the last page has room, and no view shares it.
 	pageIndex := a.count >> a.shift
 	pg := &a.leaves[pageIndex/pagesPerLeaf].pages[pageIndex%pagesPerLeaf]
 	pg.items = pg.items[:uintptr(len(pg.items))+a.itemBytes]
 	a.count++
+	return unsafe.Pointer(&pg.items[uintptr(len(pg.items))-a.itemBytes])
 }
 
 func (a *pagedArray) growPages(n int, itemPointer any) {

@@ -143,18 +143,24 @@ const slotsMax = 1<<29 - 1
 
 // add takes a slot, and returns the address of its record for writing.
 func (s *slotTable) add(recordPointer any) (slot uint32, record unsafe.Pointer) {
-	slot = s.free
-	if slot != 0 {
-		s.free = *s.next.At(slot - 1)
-	} else {
-		slot = s.records.count + 1
-		if slot > slotsMax {
-			invariant.Fail("too many records of one kind")
-		}
-		s.records.grow(int(slot), recordPointer)
-		s.next.Grow(int(slot))
+	if s.free != 0 {
+		return s.reuse()
 	}
-	*s.next.Edit(slot - 1) = slotInUse
+	slot = s.records.count + 1
+	if slot > slotsMax {
+		invariant.Fail("too many records of one kind")
+	}
+	Append(&s.next, slotInUse)
+	s.inUse++
+	return slot, s.records.push(recordPointer)
+}
+
+// reuse is add for the slot that was freed last.
+func (s *slotTable) reuse() (slot uint32, record unsafe.Pointer) {
+	slot = s.free
+	next := s.next.Edit(slot - 1)
+	s.free = *next
+	*next = slotInUse
 	s.inUse++
 	return slot, s.records.edit(slot - 1)
 }
