@@ -30,7 +30,9 @@ func (k Key) IsZero() bool { return k == Key{} }
 // String returns the key as cluster:restoreEpoch:event:hold:attempt. The format must not change, because payments at
 // the provider contain this text.
 func (k Key) String() string {
-	return fmt.Sprintf("%s:%d:%s:%s:%d", k.Cluster, k.RestoreEpoch, k.Event, k.Hold, k.Attempt)
+	restoreEpoch := strconv.FormatUint(uint64(k.RestoreEpoch), 10)
+	attempt := strconv.FormatUint(uint64(k.Attempt), 10)
+	return strings.Join([]string{k.Cluster, restoreEpoch, k.Event.String(), k.Hold.String(), attempt}, ":")
 }
 
 // Check validates the key: it must survive a round trip through String and ParseKey.
@@ -41,14 +43,9 @@ func (k Key) Check() error {
 
 // ParseKey is the inverse of Key.String. It accepts only the exact form that String produces.
 func ParseKey(s string) (Key, error) {
-	bad := &Error{
-		Kind:    Invalid,
-		Op:      "parse key",
-		Message: fmt.Sprintf("%.200q is not a payment key like main:1:evt_7:hold_…:1", s),
-	}
 	parts := strings.Split(s, ":")
 	if len(parts) != 5 || !isClusterName(parts[0]) {
-		return Key{}, bad
+		return Key{}, notAKey(s)
 	}
 	restoreEpoch, epochErr := strconv.ParseUint(parts[1], 10, 32)
 	event, eventErr := holdfast.ParseEventID(parts[2])
@@ -62,9 +59,17 @@ func ParseKey(s string) (Key, error) {
 		Attempt:      holdfast.Attempt(attempt),
 	}
 	if errors.Join(epochErr, eventErr, holdErr, attemptErr) != nil || k.String() != s {
-		return Key{}, bad
+		return Key{}, notAKey(s)
 	}
 	return k, nil
+}
+
+func notAKey(s string) error {
+	return &Error{
+		Kind:    Invalid,
+		Op:      "parse key",
+		Message: fmt.Sprintf("%.200q is not a payment key like main:1:evt_7:hold_…:1", s),
+	}
 }
 
 func isClusterName(s string) bool {

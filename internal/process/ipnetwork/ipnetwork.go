@@ -11,13 +11,14 @@ var prefixBits = [Levels]int{48, 56, 64}
 
 // Of returns the /48, /56 and /64 prefixes of an IPv6 address, in that order. For IPv4, it returns just the /32.
 func Of(addr netip.Addr) (list [Levels]netip.Prefix, count int) {
-	addr = unwrapIPv4(addr.WithZone(""))
+	if addr.Is6() {
+		addr = unwrapIPv4(addr.WithZone(""))
+	}
+	if addr.Is4() {
+		return [Levels]netip.Prefix{netip.PrefixFrom(addr, addr.BitLen())}, 1
+	}
 	if !addr.IsValid() {
 		return list, 0 // no valid address: there is nothing to limit
-	}
-	if !addr.Is6() {
-		list[0] = netip.PrefixFrom(addr, addr.BitLen())
-		return list, 1
 	}
 	for i, bits := range prefixBits {
 		list[i], _ = addr.Prefix(bits)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/fnv"
+	"html/template"
 	"image"
 	"slices"
 
@@ -21,6 +22,7 @@ type Geometry struct {
 	Document *httpcache.Body
 	ETag     string
 	Plan     *floorplan.Plan
+	Outlines template.HTML // see VenueOutlines
 	// OnSale has the tiers of tickets that some seat has. A date of a show can have tiers that only other dates' plans use.
 	OnSale holdfast.TierSet
 
@@ -245,6 +247,7 @@ func NewGeometry(event view.Event, nowMs int64) *Geometry {
 		ETag:    fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices)),
 	}
 	g.Plan = floorplan.New(spec, event.Layout)
+	g.Outlines = VenueOutlines(g.Plan)
 	g.OnSale = TiersOnSale(spec)
 	g.placeholders = map[holdfast.SectionIndex][]holdfast.SeatIndex{}
 	placeholdersMax := stockShownMax(spec)

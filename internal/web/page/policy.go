@@ -64,12 +64,14 @@ func (p *Pages) Policy(opts PolicyOptions) string {
 		}
 	}
 	var b strings.Builder
+	b.Grow(1024) // enough for nearly every policy
 	b.WriteString("default-src 'none'; style-src " + strings.Join(style, " ") + "; base-uri 'none'")
 	for _, d := range []struct {
 		name    string
 		sources []string
 	}{{"script-src", script}, {"connect-src", connect}, {"img-src", image}, {"form-action", form}, {"frame-src", frame}, {"frame-ancestors", opts.Ancestors}} {
-		b.WriteString("; " + d.name + " " + cmp.Or(strings.Join(d.sources, " "), "'none'"))
+		b.WriteString("; " + d.name + " ")
+		b.WriteString(cmp.Or(strings.Join(d.sources, " "), "'none'"))
 	}
 	return b.String()
 }

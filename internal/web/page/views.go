@@ -2,6 +2,7 @@ package page
 
 import (
 	"fmt"
+	"html/template"
 	"slices"
 	"strconv"
 	"time"
@@ -729,9 +730,10 @@ func (v ShowView) MayChoose(date ListedEvent) bool {
 
 // Location is a small drawing of the venue, with the buyer's seats. Its paths are in the syntax of SVG.
 type Location struct {
-	ViewBox         string
-	Sections, Stage string
-	Seats           string // a line of no length at each seat
+	ViewBox  string
+	Sections template.HTML // a whole path element
+	Stage    string
+	Seats    string // a line of no length at each seat
 }
 
 // AnyDate is JoinForm.WalkIn for a visitor who has not chosen a date.

@@ -21,17 +21,20 @@ func TestTheLocationInALargeVenueHasOnlyTheOwnSection(t *testing.T) {
 	plan := floorplan.New(&spec, layout)
 	p := &server.PageRequest{}
 	p.View.Event = &view.Event{Layout: layout}
-	p.View.Geometry = &eventcache.Geometry{Plan: plan}
 	other := &plan.Sections[0]
 	own := &plan.Sections[1]
-	ownPath := string(appendPolygon(nil, own.Outline))
+	ownPath := string(eventcache.AppendPolygon(nil, own.Outline))
+	sections := func() string {
+		p.View.Geometry = &eventcache.Geometry{Plan: plan, Outlines: eventcache.VenueOutlines(plan)}
+		return string(Location(p, own.Rows[0].Indexes).Sections)
+	}
 
-	other.Outline = make([]image.Point, locationCornersMax-len(own.Outline))
-	if got := Location(p, own.Rows[0].Indexes).Sections; got != string(appendPolygon(nil, other.Outline))+ownPath {
+	other.Outline = make([]image.Point, eventcache.OutlineCornersMax-len(own.Outline))
+	if got := sections(); got != `<path d="`+string(eventcache.AppendPolygon(nil, other.Outline))+ownPath+`"/>` {
 		t.Errorf("at the limit, the sections are %.100q, want both", got)
 	}
 	other.Outline = append(other.Outline, image.Point{})
-	if got := Location(p, own.Rows[0].Indexes).Sections; got != ownPath {
+	if got := sections(); got != `<path d="`+ownPath+`"/>` {
 		t.Errorf("beyond the limit, the sections are %.100q, want %q", got, ownPath)
 	}
 }

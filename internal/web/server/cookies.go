@@ -29,10 +29,20 @@ const CookiePrefix = "hf_"
 // of the sale.
 const VisitorLife = 30 * 24 * time.Hour
 
+// Cookies returns the request's cookies without parsing them again. Callers must not change them.
+func (r *Request) Cookies() []*http.Cookie {
+	if r.cookies == nil {
+		return r.Request.Cookies()
+	}
+	return r.cookies
+}
+
 // CookieValue returns the value of a cookie, or "" if the request has none of that name.
 func (r *Request) CookieValue(name string) string {
-	if c, err := r.Cookie(name); err == nil {
-		return c.Value
+	for _, c := range r.Cookies() {
+		if c.Name == name {
+			return c.Value
+		}
 	}
 	return ""
 }

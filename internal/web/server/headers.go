@@ -6,21 +6,31 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/httpcache"
 )
 
+// All responses share these values. That is safe because http.Header's Set replaces a slice, and Add copies a full one.
+var (
+	neverCached   = []string{httpcache.Never}
+	noSniff       = []string{"nosniff"}
+	sameOrigin    = []string{"same-origin"}
+	httpsForAYear = []string{"max-age=31536000"}
+	noSources     = []string{"default-src 'none'; frame-ancestors 'none'"}
+	noDevices     = []string{"camera=(), microphone=(), geolocation=()"}
+)
+
 // SetHeaders sets the headers that all responses have in common.
 func (s *Server) SetHeaders(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
-	h.Set("Cache-Control", httpcache.Never)
-	h.Set("X-Content-Type-Options", "nosniff")
+	h["Cache-Control"] = neverCached
+	h["X-Content-Type-Options"] = noSniff
 	// The URL of an order page contains a secret token, so it must not reach other sites in the Referer header.
-	h.Set("Referrer-Policy", "same-origin")
+	h["Referrer-Policy"] = sameOrigin
 	if s.cfg.UsesHTTPS {
-		h.Set("Strict-Transport-Security", "max-age=31536000")
+		h["Strict-Transport-Security"] = httpsForAYear
 	}
 	if !IsPage(r) {
-		h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
+		h["Content-Security-Policy"] = noSources
 		s.allowOrigin(h, r)
 		return
 	}
-	h.Set("Cross-Origin-Opener-Policy", "same-origin")
-	h.Set("Permissions-Policy", "camera=(), microphone=(), geolocation=()")
+	h["Cross-Origin-Opener-Policy"] = sameOrigin
+	h["Permissions-Policy"] = noDevices
 }

@@ -37,6 +37,7 @@ type Request struct {
 	// SessionRecord is what the waiting room has read about the visitor for this request, or nil.
 	SessionRecord *holdfast.Visitor
 
+	cookies   []*http.Cookie // parsed by NewRequest; otherwise nil
 	class     overload.Class // with which the request was admitted
 	isOfCrowd bool           // Address is that of a simulated visitor: see Config.CrowdAddress
 	shop      *ShopKey       // of the shop that has named Address, or nil
@@ -59,11 +60,13 @@ func (r *Request) Now() time.Time { return r.server.cfg.Now() }
 // NewRequest parses the sender's address and credentials. Handler calls it for every route. w may be nil if the caller
 // writes no response.
 func (s *Server) NewRequest(w http.ResponseWriter, from *http.Request) *Request {
+	cookies := from.Cookies()
 	r := &Request{
 		Request: from,
 		server:  s,
 		Writer:  partitioned(w, from),
-		Visitor: s.identify(from),
+		Visitor: s.identify(from, cookies),
+		cookies: cookies,
 	}
 	r.Address, r.IsFromProxy = s.address(from)
 	if s.cfg.CrowdAddress != nil {

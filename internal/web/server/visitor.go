@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -30,14 +31,18 @@ type Visitor struct {
 }
 
 // identify identifies the sender of a request from its cookies and Authorization header.
-func (s *Server) identify(r *http.Request) (v Visitor) {
+func (s *Server) identify(r *http.Request, cookies []*http.Cookie) (v Visitor) {
 	scheme, credential, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	account := ""
-	if c, err := r.Cookie(CookieAccount); err == nil {
-		account = c.Value
-	}
-	if c, err := r.Cookie(CookieEmail); err == nil {
-		v.Email = c.Value
+	var account, secret string
+	for _, c := range slices.Backward(cookies) { // of several with one name, the first counts
+		switch c.Name {
+		case CookieAccount:
+			account = c.Value
+		case CookieEmail:
+			v.Email = c.Value
+		case CookieVisitor:
+			secret = c.Value
+		}
 	}
 	switch {
 	case strings.EqualFold(scheme, "Account"):
@@ -50,16 +55,14 @@ func (s *Server) identify(r *http.Request) (v Visitor) {
 		v.Secret, v.HasSecret = ParseSecret(credential)
 		v.OwnSecret = v.HasSecret
 	}
-	if !v.HasSecret {
-		if c, err := r.Cookie(CookieVisitor); err == nil {
-			v.Secret, v.HasSecret = ParseSecret(c.Value)
-		}
+	if !v.HasSecret && secret != "" {
+		v.Secret, v.HasSecret = ParseSecret(secret)
 	}
 	if a, ok := s.decodeAccount(account); ok {
 		v.Account = a
 		v.AccountInHeader = strings.EqualFold(scheme, "Account")
 	}
-	for _, c := range r.Cookies() {
+	for _, c := range cookies {
 		if event, ok := strings.CutPrefix(c.Name, CookieRejoins); ok {
 			id, e1 := strconv.ParseUint(event, 10, 32)
 			n, e2 := strconv.ParseUint(c.Value, 10, 8)

@@ -20,6 +20,7 @@ type escaper struct {
 	before, after string // what puts an action into this context
 	// byCharacter is set if a text is left unchanged whenever each of its characters is.
 	byCharacter bool
+	keepsHTML   bool // a template.HTML is printed as it is
 
 	template  *template.Template
 	unchanged [256]bool // by byte
@@ -29,7 +30,7 @@ type escaper struct {
 var escapers = sync.OnceValue(func() map[string]*escaper {
 	all := map[string]*escaper{}
 	for _, e := range []*escaper{
-		{before: `<p>`, after: `</p>`, byCharacter: true},
+		{before: `<p>`, after: `</p>`, byCharacter: true, keepsHTML: true},
 		{before: `<title>`, after: `</title>`, byCharacter: true},
 		{before: `<p title="`, after: `">`, byCharacter: true},
 		{before: `<a href="`, after: `">`, byCharacter: true}, // a scheme needs a colon, which alone is changed too
@@ -72,6 +73,10 @@ func (e *escaper) keeps(text string) bool {
 func (e *escaper) write(out *bytes.Buffer, v reflect.Value) {
 	if !v.IsValid() {
 		e.escape(out, nil)
+		return
+	}
+	if e.keepsHTML && v.Type() == reflect.TypeFor[template.HTML]() {
+		out.WriteString(v.String())
 		return
 	}
 	if e.byCharacter && v.Kind() != reflect.Pointer {
