@@ -41,21 +41,26 @@ func getSeasonReport(c *Call, in *organizer.SeasonReportRequest) (none organizer
 	if err != nil {
 		return none, err
 	}
-	out, err := c.seasonFigures(this)
+	var out, before organizer.SeasonReport
+	var compared *view.Event
+	err = parallel.Do(func() (err error) {
+		out, err = c.seasonFigures(this)
+		return err
+	}, func() (err error) {
+		if compared, err = c.eventToCompare(in.Compare, this); err != nil || compared == nil {
+			return err
+		}
+		last, err := c.seasonAround(compared)
+		if err == nil {
+			before, err = c.seasonFigures(last)
+		}
+		return err
+	})
 	if err != nil {
 		return none, err
 	}
-	compared, err := c.eventToCompare(in.Compare, this)
-	if err != nil || compared == nil {
-		return out, err
-	}
-	last, err := c.seasonAround(compared)
-	if err != nil {
-		return none, err
-	}
-	before, err := c.seasonFigures(last)
-	if err != nil {
-		return none, err
+	if compared == nil {
+		return out, nil
 	}
 	out.Last = &organizer.LastSeason{Event: compared.Name, Title: before.Title, Total: before.Total}
 	unmatched := slices.DeleteFunc(before.Games, func(g organizer.GameReport) bool { return g.Cancelled })
@@ -153,39 +158,58 @@ func (c *Call) eventToCompare(name string, this reportedSeason) (*view.Event, er
 }
 
 func (c *Call) seasonFigures(r reportedSeason) (out organizer.SeasonReport, _ error) {
-	first := &r.games[0].Spec
-	out = organizer.SeasonReport{Title: first.ShowTitle(), Currency: first.Currency, Games: make([]organizer.GameReport, len(r.games))}
-	revenues := map[holdfast.EventID]view.SeasonRevenue{}
-	for i := range r.games {
-		for _, season := range r.games[i].Seasons {
-			if _, isRead := revenues[season.ID]; isRead {
-				continue
-			}
-			revenue, err := conn.Ask(c, c.Client, season.EventRef, query.SeasonRevenue, query.None{}, conn.MemberTimeout(conn.TimeoutDefault))
-			if err != nil {
-				return out, err
-			}
-			revenues[season.ID] = revenue
-		}
+	var revenues map[holdfast.EventID]view.SeasonRevenue
+	var statements []view.Statement
+	doors := make([]holdfast.Attendance, len(r.games))
+	err := parallel.Do(func() (err error) {
+		revenues, err = c.revenuesOfSeasons(r.games)
+		return err
+	}, func() (err error) {
+		statements, err = c.statementsOf(r.games)
+		return err
+	}, func() error {
+		return parallel.Each(len(r.games), func(i int) (err error) {
+			doors[i], err = conn.Ask(c, c.Client, r.games[i].EventRef, query.Attendance, query.None{})
+			return err
+		})
+	})
+	if err != nil {
+		return out, err
 	}
+	first := &r.games[0].Spec
+	out = organizer.SeasonReport{Title: first.ShowTitle(), Currency: first.Currency}
 	if r.season != nil {
 		out.Title += ": " + eventinfo.Title(&r.season.Spec)
 		out.OtherMinor = revenues[r.season.ID].OtherMinor
 	}
-	statements, err := c.statementsOf(r.games)
-	if err != nil {
-		return out, err
-	}
-	err = parallel.Each(len(r.games), func(i int) error {
-		game := &r.games[i]
-		door, err := conn.Ask(c, c.Client, game.EventRef, query.Attendance, query.None{})
-		out.Games[i] = c.gameReport(game, &statements[i], &door, revenues)
-		return err
-	})
-	for _, game := range out.Games {
+	for i := range r.games {
+		game := c.gameReport(&r.games[i], &statements[i], &doors[i], revenues)
+		out.Games = append(out.Games, game)
 		addFigures(&out.Total, game.GameFigures)
 	}
-	return out, err
+	return out, nil
+}
+
+// revenuesOfSeasons reads each season that has one of the games.
+func (c *Call) revenuesOfSeasons(games []view.Event) (map[holdfast.EventID]view.SeasonRevenue, error) {
+	var seasons []holdfast.EventRef
+	for i := range games {
+		for _, season := range games[i].Seasons {
+			if !slices.Contains(seasons, season.EventRef) {
+				seasons = append(seasons, season.EventRef)
+			}
+		}
+	}
+	revenues := make([]view.SeasonRevenue, len(seasons))
+	err := parallel.Each(len(seasons), func(i int) (err error) {
+		revenues[i], err = conn.Ask(c, c.Client, seasons[i], query.SeasonRevenue, query.None{}, conn.MemberTimeout(conn.TimeoutDefault))
+		return err
+	})
+	byID := map[holdfast.EventID]view.SeasonRevenue{}
+	for i, season := range seasons {
+		byID[season.ID] = revenues[i]
+	}
+	return byID, err
 }
 
 func (c *Call) gameReport(
