@@ -72,12 +72,12 @@ func checkEveryState(t *testing.T, s *Site, owner organizer.Caller) {
 func checkEveryFeature(t *testing.T, s *Site) {
 	e, err := s.Operator.Event(t.Context(), s.Everything.EventRef)
 	s.must(err)
-	// The first three are for shows. Days cannot limit a venue with seats. The others are other ways to write what it has,
+	// The first six are for shows. Days cannot limit a venue with seats. The others are other ways to write what it has,
 	// or have no effect. TicketCodes would hide its tickets from all other tests, Personalized would end its transfers,
 	// and DoorStaff would keep their users out. Vouchers would make it a voucher shop, which has no seats, and EmailAttendees
 	// would send its buyers' tickets to others.
-	elsewhere := []string{"Show", "Dates", "Plans", "Days", "DescriptionFile", "Plan", "SkipDefaults", "Notify", "TicketCodes",
-		"Personalized", "DoorStaff", "Vouchers", "EmailAttendees"}
+	elsewhere := []string{"Show", "ShowTitle", "Dates", "Seasons", "PriceClasses", "Plans", "Days", "DescriptionFile", "Plan",
+		"SkipDefaults", "Notify", "TicketCodes", "Personalized", "DoorStaff", "Vouchers", "EmailAttendees"}
 	for field, value := range reflect.Indirect(reflect.ValueOf(eventfile.Describe(&e.Spec))).Fields() {
 		if field.IsExported() && value.IsZero() && !slices.Contains(elsewhere, field.Name) {
 			t.Errorf("%s does not use %s", e.Name, field.Name)

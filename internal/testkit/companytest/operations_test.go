@@ -10,6 +10,7 @@ import (
 	"image"
 	"image/png"
 	"io"
+	"maps"
 	"net/http"
 	"reflect"
 	"regexp"
@@ -32,12 +33,14 @@ func TestEveryRoleCallsEveryOperation(t *testing.T) {
 	s := New(t, Small)
 	site := s.Serve()
 	edge := site.Edge()
-	events := []*company.Event{s.Everything, s.Offloaded, s.Cancelled, s.Show[0], s.Queued, s.Draft}
+	club := site.sellSeason()
+	events := []*company.Event{s.Everything, s.Offloaded, s.Cancelled, s.Show[0], s.Queued, s.Draft, club.season}
 	if soak.Enabled() {
 		events = append(events, s.Finished, s.Tonight)
 	}
 	c := &caller{T: t, Frontend: site, keys: map[holdfast.UserRole]*organizer.Client{}, calls: map[holdfast.UserRole]int{}}
 	c.voucher = site.sellVoucher()
+	c.club = club
 
 	rows := organizer.All()
 	slices.SortStableFunc(rows, func(a, b *organizer.Row) int { return cmp.Compare(harm(a), harm(b)) })
@@ -46,6 +49,13 @@ func TestEveryRoleCallsEveryOperation(t *testing.T) {
 		c.tryAsRival(row)
 		done := false
 		for _, role := range slices.Backward(company.Roles) {
+			if e := club.eventFor(row); e != nil && slices.Contains(row.Roles, role) {
+				status, err := c.call(c.key(role), row, e)
+				if err != nil {
+					t.Errorf("%s of %s as %s: %d %v", row.Name, e.Name, role, status, err)
+				}
+				done = done || err == nil
+			}
 			for i, e := range events {
 				triesAll := role == holdfast.RoleOwner || soak.Enabled() && slices.Contains(row.Roles, role)
 				if i > 0 && (!triesAll || !strings.Contains(row.Route, "{event}")) {
@@ -70,7 +80,7 @@ func TestEveryRoleCallsEveryOperation(t *testing.T) {
 	}
 }
 
-var harmful = regexp.MustCompile(`^DELETE|/(cancel|close|revoke|release|pause|freeze)$`)
+var harmful = regexp.MustCompile(`^DELETE|/(cancel|close|revoke|release|pause|freeze|end)$`)
 
 // harm sorts reads first, and last what leaves other operations less to work on.
 func harm(row *organizer.Row) int {
@@ -93,6 +103,7 @@ type caller struct {
 	made  int // requests so far
 
 	voucher organizer.Voucher
+	club    *club
 
 	rival      *organizer.Client // an owner of another organization
 	rivalCalls int
@@ -241,6 +252,9 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 		"setUpVouchers.currency": "chf", "setUpVouchers.amounts": []string{"25"}, "findVoucher.voucher": c.voucher.Name,
 		"changeVoucher.event": c.voucher.Event, "changeVoucher.order": c.voucher.Order, "changeVoucher.number": "1",
 		"changeVoucher.replace_code": true,
+	}
+	if e == c.club.eventFor(row) {
+		maps.Copy(samples, c.club.samples())
 	}
 	if row == organizer.GetReport.Row && key == c.keys[holdfast.RoleViewer] {
 		samples["report"] = "sales" // each report is for some roles

@@ -36,6 +36,7 @@ func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 	withoutEmail := s.Serve(func(cfg *frontend.Config) { cfg.Email = nil })
 	seedBank(t.Context(), site.APIKey(company.Theatre, "bank", holdfast.RoleOwner), s.Everything.Order(company.Cash).ID, 0)
 	voucher := site.sellVoucher()
+	club := site.sellSeason()
 
 	var walkers []*walker
 	for i, f := range []*Frontend{withoutEmail, edge, site} {
@@ -52,6 +53,9 @@ func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 		customerPages = append(customerPages, w.signInAsBuyer(s.Everything.Order(fate)))
 		walkers = append(walkers, w)
 	}
+	holder := newWalker(t, site, "a season ticket's holder")
+	holder.start(club.holderLinks(s)...)
+	walkers = append(walkers, holder)
 	// The owner comes last, because the buttons that only owners have take the most away.
 	for _, role := range slices.Backward(company.Roles) {
 		w := newWalker(t, site, "the "+role.String())
@@ -60,6 +64,9 @@ func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 		w.signIn()
 		// Staff try each of the shop's routes once. That must not be from a draft's preview, whose links do not work yet.
 		w.start("/e/"+s.Everything.Name, dashboard.Path+"/")
+		if slices.Contains(organizer.OrderReaders, role) { // or they would try the renewal's page of an event without one
+			w.start(dashboard.Path + "/events/" + club.playOff.Name + "/renewal")
+		}
 		if role == holdfast.RoleSupport {
 			w.start(customerPages...)
 		}
@@ -74,6 +81,8 @@ func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 	for _, f := range []*Frontend{site, edge} {
 		buyWithPromoCode(t, f, site.URL)
 	}
+	fan := newWalker(t, site, "a fan")
+	fan.fillBasket(club.games[0], club.games[1])
 	owner := walkers[len(walkers)-1]
 	owner.rest()
 	owner.press(owner.fillIn(dashboard.Path+"/vouchers", "voucher", voucher.Name))
@@ -81,7 +90,7 @@ func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 		w.pressButtons()
 		t.Logf("%s: %d requests", w.name, w.requests)
 	}
-	checkReach(t, site, walkers)
+	checkReach(t, site, append(walkers, fan))
 }
 
 // buyWithPromoCode buys through the API for buyers, because the payment form needs JavaScript.
