@@ -175,7 +175,7 @@ func CheckBatch(
 			}
 		}
 		if caller.User.Role != holdfast.NoRole {
-			if err := cmp.Or(checkCharge(caller, d, cmd), checkVoucherOwner(caller, d, cmd, organizationOf),
+			if err := cmp.Or(checkCharge(caller, d, cmd), checkSecondEvent(caller, d, cmd, organizationOf),
 				checkOrganization(caller, d, cmd, organizationOf)); err != nil {
 				return err
 			}
@@ -212,17 +212,28 @@ func checkCharge(caller Caller, d *command.Decoder, cmd []byte) error {
 	return err
 }
 
-// checkVoucherOwner keeps a user from naming another organization's voucher, which a worker would then charge.
-func checkVoucherOwner(caller Caller, d *command.Decoder, cmd []byte, organizationOf func(holdfast.EventID) (string, error)) error {
-	if command.KindOf(cmd) != command.KindFor[command.UseVoucher]() {
+// checkSecondEvent keeps a user from naming another organization's event where workers would act on it: they charge a voucher,
+// and email the holders of a renewal's source. The command's shard cannot check this, because the event may be on another.
+func checkSecondEvent(caller Caller, d *command.Decoder, cmd []byte, organizationOf func(holdfast.EventID) (string, error)) error {
+	if kind := command.KindOf(cmd); kind != command.KindFor[command.UseVoucher]() && kind != command.KindFor[command.StartRenewal]() {
 		return nil
 	}
 	c, err := d.Decode(cmd)
-	if err != nil || c.(*command.UseVoucher).Step != command.VoucherNote {
+	if err != nil {
 		return err
 	}
-	organization, err := organizationOf(c.(*command.UseVoucher).Voucher.Order.Event())
-	if err != nil && !errors.Is(err, holdfast.NotFound) { // an unknown shop gets the same answer
+	var event holdfast.EventID
+	switch c := c.(type) {
+	case *command.StartRenewal:
+		event = c.Source
+	case *command.UseVoucher:
+		if c.Step != command.VoucherNote {
+			return nil
+		}
+		event = c.Voucher.Order.Event()
+	}
+	organization, err := organizationOf(event)
+	if err != nil && !errors.Is(err, holdfast.NotFound) { // an unknown event gets the same answer
 		return err
 	}
 	return CheckEvent(caller, organization)

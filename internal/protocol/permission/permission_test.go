@@ -100,6 +100,9 @@ func TestBatchIsRefusedForOneForbiddenCommand(t *testing.T) {
 		}
 		for _, caller := range everybody() {
 			batch := bare(kind)
+			if kind == command.KindFor[command.StartRenewal]() { // its source is checked too
+				batch = command.Append(nil, &command.StartRenewal{Header: command.Header{Event: 1}, Source: 2, DeadlineMs: 1})
+			}
 			if caller.Role()&(role.Frontend|role.Operator) != 0 {
 				batch = append(bare(command.KindHold), batch...)
 			}
