@@ -39,9 +39,11 @@ func TestEveryFieldIsStoredDerivedOrScratch(t *testing.T) {
 	e := queued.m.event(theEvent)
 	e.show = &showRecord{Spec: hall()}
 	e.overrides = &dateRecord{}
+	renewing := newTarget(t, true)
+	renewing.renew(rightsTo(1, 0, 1))
 
 	isNoticed := map[string]bool{"state.limits": true} // it comes from Config
-	for _, m := range []*Machine{sold, drawn.m, queued.m, newClub(t).m, runRandomQueuePayments(t, 2, 100).m} {
+	for _, m := range []*Machine{sold, drawn.m, queued.m, renewing.m, newClub(t).m, runRandomQueuePayments(t, 2, 100).m} {
 		before := storedBytes(m)
 		changesSnapshot := func() bool { return !bytes.Equal(storedBytes(m), before) }
 		differsFromRebuild := func() bool { return m.differencesFromRebuild() != nil }
@@ -67,6 +69,9 @@ func TestEveryFieldIsStoredDerivedOrScratch(t *testing.T) {
 		visit(reflect.ValueOf(e).Elem())
 		if e.queue != nil {
 			visit(reflect.ValueOf(e.queue).Elem())
+		}
+		if e.renewal != nil {
+			visit(reflect.ValueOf(e.renewal).Elem())
 		}
 		for _, b := range e.ballots {
 			visit(reflect.ValueOf(b).Elem())

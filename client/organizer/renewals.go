@@ -6,7 +6,7 @@ import "time"
 // another, such as the next season or a play-off game. The event of the route is that other one.
 
 // PreviewRenewal says what StartRenewal would do now, and changes nothing.
-var PreviewRenewal = define[RenewalRequest, RenewalPlan](Row{Name: "previewRenewal", Route: "POST /events/{event}/renewal/previews",
+var PreviewRenewal = define[RenewalRequest, RenewalPlan](Row{Name: "previewRenewal", Route: "POST /events/{event}/renewal/preview",
 	Roles: Owners, Command: "renewal preview", Needs: MasterKeys,
 	Summary: "Show whose seats could not be reserved, and who has no email address",
 	Args:    "EVENT FROM",
@@ -52,7 +52,7 @@ var ListRights = define[RightsRequest, RightList](Row{Name: "listRights", Route:
 const rightColumns = "ticket name email seat state order"
 
 // FindRights lists the first rights of the orders that FindOrders finds in the renewal's sources.
-var FindRights = define[RightSearch, RightList](Row{Name: "findRights", Route: "POST /events/{event}/renewal/searches",
+var FindRights = define[RightSearch, RightList](Row{Name: "findRights", Route: "POST /events/{event}/renewal/search",
 	Roles: OrderReaders, Command: "renewal find", Needs: MasterKeys,
 	Summary: "Find a caller's first rights, by name, address, order code or seat",
 	Args:    "EVENT TEXT",

@@ -98,7 +98,7 @@ func (p *purchase) action() organizer.OrderAction {
 }
 
 func (p *purchase) read() holdfast.Order {
-	order, err := p.client.GetOrder(p.Context(), p.gala, p.id)
+	order, err := p.client.GetOrder(p.Context(), holdfast.EventRef{ID: p.id.Event()}, p.id)
 	must(p, err)
 	return order
 }

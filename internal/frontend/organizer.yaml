@@ -1745,7 +1745,7 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
-  /api/v1/organizer/events/{event}/renewal/previews:
+  /api/v1/organizer/events/{event}/renewal/preview:
     post:
       operationId: previewRenewal
       summary: "Show whose seats could not be reserved, and who has no email address"
@@ -1771,7 +1771,7 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RightList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
-  /api/v1/organizer/events/{event}/renewal/searches:
+  /api/v1/organizer/events/{event}/renewal/search:
     post:
       operationId: findRights
       summary: "Find a caller's first rights, by name, address, order code or seat"

@@ -69,6 +69,13 @@ var allowed = map[string]string{
 	"GET /orders/{order}/tickets.pdf": "owner box-office",
 	"POST /orders/{order}/invoice":    "owner box-office",
 
+	"GET /renewal":           readOrders,
+	"POST /renewal":          readOrders,
+	"POST /renewal/start":    "owner",
+	"POST /renewal/deadline": "owner",
+	"POST /renewal/answer":   "owner box-office support",
+	"POST /sell/renewal":     "owner box-office",
+
 	"GET /edit":          "owner",
 	"GET /edit/{step}":   "owner",
 	"POST /edit/{step}":  "owner",
@@ -190,7 +197,13 @@ func TestEveryRoleTriesEveryRoute(t *testing.T) {
 	for role := holdfast.RoleOwner; role <= holdfast.RoleAuditor; role++ {
 		b := s.as(role)
 		b.get("/dashboard/").want(200, "Winter Gala")
+		tried := 0
 		for route, roles := range allowed {
+			const routesPerUser = 20 // so that nobody reaches the rate limit of staff
+			tried++
+			if tried%routesPerUser == 0 {
+				b = s.signIn(holdfast.User{Organization: "acme", Email: fmt.Sprintf("%s-%d@example.org", role, tried), Role: role})
+			}
 			p := try(b, route)
 			if strings.Contains(roles, role.String()) {
 				p.want(200)

@@ -35,6 +35,7 @@ func (t *tenant) names() map[string]string {
 		"order":        t.order.String(),
 		"order code":   t.orderCode.String(),
 		"ticket":       t.orderCode.String() + "-1",
+		"ticket id":    t.ticket().String(),
 		"access code":  "code-" + t.spec.Name,
 		"hold":         t.hold.String(),
 		"effect":       t.effect.String(),
@@ -63,10 +64,12 @@ var namingFields = map[string][]string{
 	"Date":                  {"event", "event id"},
 	"Game":                  {"event", "event id"},
 	"Show":                  {"show", "event"},
+	"Compare":               {"event", "event id", "show"},
 	"Order":                 {"order", "order code"},
 	"Orders":                {"order"},
 	"Ticket":                {"ticket"},
 	"Hold":                  {"hold"},
+	"Basket":                {"hold"},
 	"Effect":                {"effect"},
 	"Effects":               {"effect"},
 	"Email":                 {"email", "invited"},
@@ -82,6 +85,11 @@ var namingFields = map[string][]string{
 	"Query":                 searches,
 	"findGuests.Text":       searches,
 	"listEvents.Name":       {"event"},
+	"previewRenewal.From":   {"event", "event id", "show"},
+	"startRenewal.From":     {"event", "event id", "show"},
+	"claimRights.Tickets":   {"ticket id"},
+	"declineRights.Tickets": {"ticket id"},
+	"emailRights.Ticket":    {"ticket id"},
 	"changeBuyer.Email":     {},
 	"updateProfile.Email":   {},
 	"sendPaymentLink.Email": {},
@@ -99,14 +107,15 @@ var plainFields = strings.Fields(`Amount Percent PerTicket
 	Starts State Subject TaxPercent TaxPercentAddOns TaxPercentFees Terms TermsURL Text Tickets Tier TimeZone Title To
 	Topics Type URL Until WebhookSecrets Welcome DiscountPercent Promo ValidFor Note TicketName Entry
 	Source Columns Statuses Products Entrance Amounts Voucher Vouchers RemoveVouchers
-	AtProvider CheckIns Encoding Version Import OtherDates Quantities Holder`)
+	AtProvider CheckIns Encoding Version Import OtherDates Quantities Holder Deadline Wishes DateOrder Team`)
 
 // requiredFields has values without which a request would be refused before its names are looked up. Its keys are like
 // those of namingFields.
 var requiredNameFields = map[string]any{"By": "cash", "Reference": "transfer", "Role": holdfast.RoleViewer,
 	"URL": "https://hooks.example.org", "Report": "tickets", "Language": "de", "Group": "card-0123456789abcdef",
 	"Scan": holdfast.ScanID{1}.String(), "Import": "imp_1", "Payment": "1", "Refund": "1", "Door": "Main", "Tickets": []string{"1"},
-	"Period": "2026", "saveVenue.Name": "Hall", "saveVenue.TimeZone": "UTC", "holdAtBoxOffice.General": 1,
+	"Period": "2026", "Deadline": "2091-05-01T12:00:00Z",
+	"saveVenue.Name": "Hall", "saveVenue.TimeZone": "UTC", "holdAtBoxOffice.General": 1,
 	"saveSeatingPlan.Data": []byte("{tiers: [a], sections: [{name: S, tier: a, capacity: 5}]}")}
 
 func lookUp[V any](table map[string]V, row *organizer.Row, field reflect.StructField) (V, bool) {

@@ -96,6 +96,8 @@ func TestTenantsAreApart(t *testing.T) {
 	tr.tryNamesInOperations()
 	unchanged("a name in a request")
 	tr.tryVouchers()
+	tr.tryRenewals()
+	tr.trySeasons()
 }
 
 // stateSeenBy returns all that the victim's owner can read.
@@ -124,7 +126,7 @@ var plainTypes = []reflect.Type{reflect.TypeFor[holdfast.QueueSecret](), reflect
 // that look like ids but that it does not know.
 func (t *tenant) aim(v reflect.Value, field string) (known, unknown []reflect.Type) {
 	values := []any{t.event, t.buyer, t.hold, t.order, t.orderCode, t.effect, t.code, t.promo, t.emailHash, t.spec,
-		holdfast.TicketID{Order: t.order, Number: 1}}
+		t.ticket()}
 	if i := slices.IndexFunc(values, func(x any) bool { return reflect.TypeOf(x) == v.Type() }); i >= 0 {
 		v.Set(reflect.ValueOf(values[i]))
 		return []reflect.Type{v.Type()}, nil
@@ -135,6 +137,7 @@ func (t *tenant) aim(v reflect.Value, field string) (known, unknown []reflect.Ty
 	}
 	switch kind := v.Kind(); {
 	case v.Type() == reflect.TypeFor[*command.Wish](): // it names nothing, and most selections must not have one
+	case v.Type() == reflect.TypeFor[query.Range](): // with a season, it would skip the event's own orders: see trySeasons
 	case v.Type() == reflect.TypeFor[holdfast.Discount](): // its code excludes a percentage and an amount
 		v.Set(reflect.ValueOf(holdfast.Discount{Promo: t.promo}))
 		return []reflect.Type{reflect.TypeOf(t.promo)}, nil
@@ -179,6 +182,10 @@ func isLookedUp(t reflect.Type) bool {
 // commandsPerKind is how many different commands of each kind are tried.
 const commandsPerKind = 6
 
+// triedApart are the commands that find nothing in a tenant's event. tryVouchers and tryRenewals have events in which they do.
+var triedApart = []command.Kind{command.KindFor[command.ChargeVoucher](), command.KindFor[command.PutRights](),
+	command.KindFor[command.ClaimRights](), command.KindFor[command.DeclineRights](), command.KindFor[command.EmailRights]()}
+
 func (tr *trial) tryCommand(kind command.Kind) {
 	denied := func(c caller, event holdfast.EventID, cmd command.Command) {
 		if result, err := c.submit(event, cmd); !errors.Is(err, holdfast.Denied) {
@@ -191,7 +198,7 @@ func (tr *trial) tryCommand(kind command.Kind) {
 		return
 	}
 	own := tr.tenant("rival")
-	nobody := tr.imaginary("nobody")
+	nobody := tr.nobody("nobody")
 	reached := false
 	looksUp := false
 	for seed := range uint64(commandsPerKind) {
@@ -218,6 +225,9 @@ func (tr *trial) tryCommand(kind command.Kind) {
 		}
 		naming := func(t *tenant) command.Command {
 			tr.aimAt(t, kind.String(), kind.Roles(), cmd)
+			if assign, ok := cmd.(*command.AssignDates); ok { // aim has made it a season without games
+				assign.Show.Dates[0].Season = nil
+			}
 			if order, ok := cmd.(*command.ImportOrder); ok { // it names a new order
 				order.Order = holdfast.NewImportedOrderID(order.Order.Hold().Event(), time.Unix(7, 0), order.Order)
 			}
@@ -291,7 +301,7 @@ func (tr *trial) tryCommand(kind command.Kind) {
 			reached = reached || answer(own) != want
 		}
 	}
-	if looksUp && !reached && kind != command.KindFor[command.ChargeVoucher]() { // see tryVouchers
+	if looksUp && !reached && !slices.Contains(triedApart, kind) {
 		tr.Errorf("%s is answered alike for a tenant's own objects and for none, so this test shows nothing: "+
 			"give world.tenant an object that it acts on", kind)
 	}
@@ -390,7 +400,7 @@ func (tr *trial) tryRead(row *query.Row, own *tenant) {
 		return answer, kind
 	}
 	got, gotKind := outcome(tr.victim)
-	want, wantKind := outcome(tr.imaginary("nobody"))
+	want, wantKind := outcome(tr.nobody("nobody"))
 	ofOwn, ownKind := outcome(own)
 	all, _ := tr.maxAtRival.read(row, own.event, reflect.New(row.Request).Interface()) // without a filter
 	tr.lacks("the read "+row.Name, all, append(tr.victim.secrets(), "acme", company.Theatre, tr.company.Offloaded.Name)...)

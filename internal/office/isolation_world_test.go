@@ -183,7 +183,7 @@ func (w *world) imaginary(organization string) *tenant {
 		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 20}},
 		Details: eventspec.Details{
 			Show:  name + "-show",
-			Image: eventspec.Image{Hash: sha256.Sum256([]byte(name)), Width: 1, Height: 1},
+			Image: eventspec.Image{Hash: sha256.Sum256([]byte(organization)), Width: 1, Height: 1},
 		},
 		Queue:     eventspec.QueueRules{Enabled: true, Identity: eventspec.ByLink},
 		HoldRules: eventspec.HoldRules{ManyOpenHolds: true},
@@ -231,7 +231,7 @@ func (w *world) tenant(name string) *tenant {
 		}).Hold
 	}
 	do(&command.SetSale{State: holdfast.SaleOpen})
-	do(&command.PutImage{Data: []byte(t.spec.Name)})
+	do(&command.PutImage{Data: []byte(name)}) // one for each organization, because a shard has room for few
 	do(&command.PutCodes{Codes: []holdfast.AccessCode{t.code}})
 	sold := hold(0, 1)
 	amount := holdfast.Money{AmountMinor: 20_00, Currency: "eur"}

@@ -106,6 +106,8 @@ func (s *shop) state() string {
 	all = append(all, statement.Deductions)
 	add(organizer.GetProgress.Call(ctx, s.owner, gala))
 	add(organizer.ListHolderEmails.Call(ctx, s.owner, gala))
+	add(organizer.GetRenewal.Call(ctx, s.owner, gala))
+	add(organizer.ListRights.Call(ctx, s.owner, organizer.RightsRequest{EventRef: gala}))
 	add(organizer.ListCodes.Call(ctx, s.owner, organizer.EventListRequest{
 		EventRef: organizer.EventRef{Event: "gala"},
 	}))
@@ -335,6 +337,7 @@ var withoutKey = []*organizer.Row{
 	organizer.SetDeduction.Row, organizer.EraseBuyer.Row, organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
 	organizer.CreateAPIKey.Row, organizer.UndoScan.Row, organizer.CreateWebhook.Row,
 	organizer.CopyShow.Row, organizer.RepeatDate.Row, organizer.ImportDates.Row, organizer.SetUpVouchers.Row,
+	organizer.StartRenewal.Row, organizer.DeclineRights.Row, organizer.EndRenewal.Row, // see TestTheStepsOfARenewalCanBeRepeated
 	organizer.StopRehearsal.Row,                            // see TestARehearsalStartsAndStopsOnce
 	organizer.ConnectPaymentAccount.Row,                    // see TestKeysOfAnAccountAreCheckedAndNeverComeBack
 	organizer.ConfirmPaymentAccount.Row,                    // see TestAFormerOwnersAccountTakesNoNewEvents
@@ -390,6 +393,25 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 			t.Errorf("%s needs the header Idempotency-Key, or a test that it can be repeated without", row.Name)
 		}
 	}
+}
+
+func TestTheStepsOfARenewalCanBeRepeated(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, fileOf("revue"))
+	do(s, organizer.OpenSale, organizer.EventAction{Event: "revue"})
+	do(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "revue"},
+		Selection: organizer.Selection{Best: 2}, By: "cash", Name: "Ada", Email: "ada@example.org"})
+	do(s, organizer.CreateEvent, organizer.EventFile{File: galaFile})
+	do(s, organizer.PublishEvent, organizer.EventAction{Event: "gala"})
+	gala := organizer.EventRef{Event: "gala"}
+	start := stepOf(organizer.StartRenewal, organizer.RenewalRequest{EventRef: gala, From: "revue", Deadline: "2091-04-01 12:00"})
+	s.twice(start)
+	first := do(s, organizer.ListRights, organizer.RightsRequest{EventRef: gala}).Items[0]
+	s.twice(stepOf(organizer.DeclineRights, organizer.RightsChoice{EventRef: gala, Tickets: []string{first.Ticket}}))
+	declined := s.state()
+	s.must(s.send(s.owner, start))
+	s.equal("the state after a late repeat of the start", []any{s.state()}, "["+declined+"]")
+	s.twice(stepOf(organizer.EndRenewal, gala))
 }
 
 func TestARehearsalStartsAndStopsOnce(t *testing.T) {
