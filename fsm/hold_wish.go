@@ -9,7 +9,7 @@ import (
 )
 
 // This file keeps a seat wish to its maximum price, and finds the nearest choices for a wish that is refused. Package
-// seating picks the seats. docs/concepts/wishes.md gives the rules in words.
+// seating picks the seats. docs/concepts/admission.md gives the rules in words.
 
 // validWish reports whether the event has the sections of a wish, and the command may have its wheelchair spaces.
 func (e *event) validWish(allocation holdfast.AllocationIndex, w *command.Wish) bool {

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file has the operations on bank statements: see docs/organizers/bank-statements.md. Days are written as 2027-01-11.
+// This file has the operations on bank statements: see docs/organizers/bank-transfer.md. Days are written as 2027-01-11.
 
 // ImportBankStatement books the entries of a statement that name an invoice, and keeps the other credits for staff. An entry is booked
 // once, however many files have it. It is always safe to repeat, and a repeat finishes an import that was interrupted.

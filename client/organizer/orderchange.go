@@ -2,7 +2,7 @@ package organizer
 
 import "github.com/holdfast-db/holdfast/fsm/holdfast"
 
-// This file has the changes of an order: see docs/organizers/exchanges.md.
+// This file has the changes of an order: see docs/organizers/callers.md.
 
 // ChangeOrder exchanges tickets, or adds add-ons, and returns the new order, which is linked to the old one and emailed to
 // the buyer. The old tickets end in the same step.

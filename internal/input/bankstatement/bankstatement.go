@@ -2,7 +2,7 @@
 // MT940, OFX, a zip of such files, and tables. A file is read completely or refused: an unreadable amount never becomes
 // zero, and the entries must lead from the opening balance to the closing balance.
 //
-// Each entry gets an id that is the same in every file which has it; id.go says how. docs/organizers/files.md describes the
+// Each entry gets an id that is the same in every file which has it; id.go says how. docs/organizers/bank-transfer.md describes the
 // rules for organizers.
 package bankstatement
 

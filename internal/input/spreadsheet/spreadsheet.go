@@ -11,7 +11,7 @@
 //	}
 //
 // Errors of Open and Rows name their line, and contain nothing of a cell. Errors about one row or value leave the line to
-// the caller. docs/organizers/files.md describes the rules for organizers.
+// the caller. docs/organizers/importing.md describes the rules for organizers.
 package spreadsheet
 
 import (

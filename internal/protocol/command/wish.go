@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file has seat wishes: see docs/concepts/wishes.md.
+// This file has seat wishes: see docs/concepts/admission.md.
 
 // Wish has the conditions of a SelectWish selection. The zero value accepts any tickets.
 type Wish struct {

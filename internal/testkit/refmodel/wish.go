@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file has the rules for seat wishes: see docs/concepts/wishes.md.
+// This file has the rules for seat wishes: see docs/concepts/admission.md.
 
 func (e *modelEvent) validWish(allocation holdfast.AllocationIndex, w *command.Wish) bool {
 	for _, s := range w.Sections {

@@ -1,5 +1,5 @@
 // Package seatwish has a buyer's wish for seats as the API, the cookies and the pages' addresses carry it, and the
-// choices that a buyer gets instead of a refused one. See docs/concepts/wishes.md.
+// choices that a buyer gets instead of a refused one. See docs/concepts/admission.md.
 package seatwish
 
 import (
