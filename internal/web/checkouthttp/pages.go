@@ -489,6 +489,7 @@ func payViewFor(p *server.PageRequest, payments checkout.Payments, buyer holdfas
 		ReturnURL:      returnURL,
 	}
 	pay.Slow = payment.Methods(pay.FormMethods).FirstSlow() != ""
+	pay.Methods = slices.Grow(pay.Methods, len(provider.TestCards))
 	for _, card := range provider.TestCards {
 		pay.Methods = append(pay.Methods, testCard(p.Locale, card, buyer))
 	}
