@@ -116,6 +116,7 @@ func (m *clubModel) step(buyer byte) {
 		m.claims = slices.DeleteFunc(m.claims, inBasket)
 	default:
 		first, _ := m.m.Hold(c.basket)
+		m.m.addBasketToHold(&first)
 		sale := clubSale(&first)
 		sale.Amount = first.Total()
 		m.on(first.Event.ID, sale)

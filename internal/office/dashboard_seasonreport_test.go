@@ -83,6 +83,6 @@ func TestTheBoardSeesEachGameBesideTheLastSeason(t *testing.T) {
 		}
 	}
 	b.get("/dashboard/events/season-9/reports/season").want(200, "Lynx", "23.33", "180.00", "Owls 2")
-	b.read(b.api(http.MethodGet, "/events/season-9/season-report/export?format=csv", nil)).want(200, "last_revenue", "Bears,2026-09-19")
+	b.read(b.api(http.MethodGet, "/events/season-9/season-report/export?format=csv", nil)).want(200, "Last revenue", "40.00,80.00,80.00,0,20.00")
 	b.read(b.api(http.MethodGet, "/events/season-9/season-report?compare=nothing", nil)).want(400, "no season or date")
 }

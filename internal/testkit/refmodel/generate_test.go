@@ -172,7 +172,10 @@ func withOtherKinds(all []generator) []generator {
 		isImportJob := kind == command.KindFor[command.StartImport]()
 		// So have renewals: see TestFirstRightsKeepTheirSeats in package fsm.
 		isRenewal := kind == command.KindFor[command.StartRenewal]()
-		if isImportJob || isRenewal || slices.ContainsFunc(all, func(g generator) bool { return g.kind == kind }) {
+		// And baskets: see TestSeasonsBasketsAndSinglesAgreeWithAPlainModel and TestABasketIsAllOrNothing there.
+		isBasket := kind == command.KindFor[command.HoldSameSeats]() || kind == command.KindFor[command.JoinBasket]() ||
+			kind == command.KindFor[command.ReleaseBasket]()
+		if isImportJob || isRenewal || isBasket || slices.ContainsFunc(all, func(g generator) bool { return g.kind == kind }) {
 			continue
 		}
 		all = append(all, generator{kind, "other", 8, func(d *driver, t *dice, h command.Header, e *modelEvent) command.Command {

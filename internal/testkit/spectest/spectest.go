@@ -288,6 +288,7 @@ func anyPlan(t *rapid.T, row eventspec.Row, tier *rapid.Generator[holdfast.TierI
 	for i := range seats {
 		seats[i].Label += rapid.SampledFrom([]string{"", "", "A"}).Draw(t, "suffix")
 		seats[i].RestrictedView = rapid.IntRange(0, 9).Draw(t, "view") == 0
+		seats[i].Blocked = seats[i].RestrictedView && i%2 == 1
 		seats[i].Aisle = i > 0 && rapid.IntRange(0, 9).Draw(t, "aisle") == 0
 		if rapid.IntRange(0, 9).Draw(t, "seat tier") == 0 {
 			seats[i].Tier = eventspec.TierOf(tier.Draw(t, "seat tier"))
