@@ -76,4 +76,6 @@ type GameFigures struct {
 	SharesMinor       int64 `json:"shares_minor"`   // of season tickets
 	RevenueMinor      int64 `json:"revenue_minor"`  // the shares, and the game's own tickets and add-ons
 	DeferredMinor     int64 `json:"deferred_minor"` // the shares of games that have not begun
+	// ImportedMinor is what imported tickets have cost elsewhere, or the game's part of that. The revenue lacks it.
+	ImportedMinor int64 `json:"imported_minor,omitempty"`
 }

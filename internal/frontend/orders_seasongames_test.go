@@ -33,6 +33,13 @@ dates:
 seasons: [{name: season, title: Season ticket, prices: {Seats: '100.00'}}]
 `
 
+// allocatedGamesFile keeps row A for the season until two days before each game, and has a terrace that the season does not sell.
+var allocatedGamesFile = strings.NewReplacer(
+	"tiers: [", "allocations: [{name: Abo, seats: [{section: Stand, rows: A}], release: 2d before start}]\ntiers: [{name: Standing, price: '9.00'}, ",
+	`x 10"}]`, `x 10"}, {name: Terrace, tier: Standing, capacity: 50}]`,
+	"prices: {Seats: '100.00'}", "allocation: Abo, prices: {Seats: '100.00', Standing: '20.00'}",
+).Replace(gamesFile)
+
 // gamesShop is a club from which Ann has bought a season ticket for the first seat.
 type gamesShop struct {
 	*webtest.FullShop
@@ -40,8 +47,10 @@ type gamesShop struct {
 	order, link string
 }
 
-func newGamesShop(t *testing.T) *gamesShop {
-	s := &gamesShop{FullShop: webtest.NewFullShop(t, gamesFile), ann: webtest.NewBrowser(t)}
+func newGamesShop(t *testing.T) *gamesShop { return newGamesShopOf(t, gamesFile) }
+
+func newGamesShopOf(t *testing.T, file string) *gamesShop {
+	s := &gamesShop{FullShop: webtest.NewFullShop(t, file), ann: webtest.NewBrowser(t)}
 	webtest.StaffCall(s.FullShop, organizer.OpenSale, organizer.EventAction{Event: "season"})
 	s.order = s.buyFirstSeat(s.ann, "season", "ann@example.org")
 	s.link = s.Link(s.order)
@@ -128,6 +137,27 @@ func TestAHolderPassesOnAndGivesBackGames(t *testing.T) {
 	s.Dashboard(s.order).WantText("Single games", "From a season ticket", "A game was taken off the season ticket")
 }
 
+func TestAHolderLearnsWhenAReturnedSeatGoesOnSale(t *testing.T) {
+	t.Parallel()
+	s := newGamesShopOf(t, allocatedGamesFile)
+	const when = "This seat does not go on sale until Monday, 24 September 2091, 19:00."
+	game := webtest.Below(s.link, "/tickets/1/games/third")
+	s.ann.Get(s.Frontend, game).WantText(when)
+	s.press(s.ann, s.link, "third", url.Values{"action": {"return"}}).WantNoText("is on sale")
+	s.ann.Get(s.Frontend, game).WantText(when, "Take it back").WantNoText("is on sale")
+	webtest.NewBrowser(t).API(s.Frontend, "POST", "/api/v1/events/third/holds", webtest.TheSeats(0)).WantError(403, "seat_restricted")
+
+	public := newGamesShop(t)
+	public.ann.Get(public.Frontend, webtest.Below(public.link, "/tickets/1/games/third")).WantText("Return it").WantNoText("on sale until")
+}
+
+func TestASeasonListsOnlyThePricesThatItSells(t *testing.T) {
+	t.Parallel()
+	s := newGamesShopOf(t, allocatedGamesFile)
+	s.ann.Get(s.Frontend, "/e/season").WantText("€100.00").WantNoText("€20.00")
+	s.ann.Get(s.Frontend, "/e/first/dates").WantText("€100.00", "€9.00").WantNoText("€20.00")
+}
+
 func TestAFriendWhoHoldsASeasonTicketGivesBackAGame(t *testing.T) {
 	t.Parallel()
 	s := newGamesShop(t)
@@ -169,6 +199,9 @@ func TestACancelledOrPostponedGameReachesItsSeasonTickets(t *testing.T) {
 	preview := webtest.StaffCall(s.FullShop, organizer.PreviewCancellation, cancellation)
 	if preview.SeasonTickets != 1 || preview.Refund.AmountMinor != 2500 || !strings.Contains(preview.Text, "The ice has melted.") {
 		t.Errorf("the preview is %+v, want one season ticket, its share and the email", preview)
+	}
+	if !strings.Contains(preview.Change, "Season tickets stay valid for their other games") {
+		t.Errorf("the preview says %q, as if season tickets were refunded whole", preview.Change)
 	}
 	webtest.StaffCall(s.FullShop, organizer.CancelEvent, cancellation)
 	emails, hooks := s.Settle()

@@ -3839,6 +3839,7 @@ components:
         shares_minor: {type: integer, description: of season tickets}
         revenue_minor: {type: integer, description: 'the shares, and the game''s own tickets and add-ons'}
         deferred_minor: {type: integer, description: the shares of games that have not begun}
+        imported_minor: {type: integer, description: 'imported_minor is what imported tickets have cost elsewhere, or the game''s part of that. The revenue lacks it.'}
       type: object
       required: [played, season_tickets, single_tickets, attendance, no_shows, tickets_minor, average_price_minor, shares_minor, revenue_minor, deferred_minor]
       description: GameFigures are those of a game, or the sum of several.
@@ -3859,6 +3860,7 @@ components:
         shares_minor: {type: integer, description: of season tickets}
         revenue_minor: {type: integer, description: 'the shares, and the game''s own tickets and add-ons'}
         deferred_minor: {type: integer, description: the shares of games that have not begun}
+        imported_minor: {type: integer, description: 'imported_minor is what imported tickets have cost elsewhere, or the game''s part of that. The revenue lacks it.'}
         last: {$ref: '#/components/schemas/GameFigures', description: 'the last season''s first game with this title for the first, and so on'}
       type: object
       required: [event, title, cancelled, played, season_tickets, single_tickets, attendance, no_shows, tickets_minor, average_price_minor, shares_minor, revenue_minor, deferred_minor]

@@ -6,6 +6,7 @@ import (
 	"image/png"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
@@ -218,6 +220,22 @@ func TestSeasonTicketsAreImportedAndSoldByStaff(t *testing.T) {
 	statement := webtest.StaffCall(s, organizer.GetStatement, organizer.StatementRequest{EventRef: in.EventRef, Dates: "all"})
 	if statement.Title != "Kiel Seals" || statement.Capacity != 60 || statement.RevenueMinor != 13_000 {
 		t.Errorf("the statement of %q has the capacity %d and the revenue %d", statement.Title, statement.Capacity, statement.RevenueMinor)
+	}
+}
+
+func TestTheSeasonReportShowsWhatImportedTicketsHaveCost(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, gamesFile)
+	season := organizer.SeasonReportRequest{EventRef: organizer.EventRef{Event: "season"}}
+	webtest.StaffCall(s, organizer.ImportTickets, organizer.ImportRequest{EventRef: season.EventRef,
+		Data: []byte("code,section,row,seat,price\nOLD-0001,Stand,A,1,80.00\n")})
+	webtest.StaffCall(s, organizer.ImportTickets, organizer.ImportRequest{EventRef: organizer.EventRef{Event: "third"},
+		Data: []byte("code,section,row,seat,price\nOLD-0002,Stand,A,2,50.00\n")})
+	figures := webtest.StaffCall(s, organizer.GetSeasonReport, season)
+	headings, rows := report.SeasonLines(&figures)
+	got := strings.Join(slices.Concat(headings[7:], rows[2][7:], rows[3][7:]), "|")
+	if want := "Average price|Revenue|Deferred|Sold elsewhere|€45.00|€0.00|€0.00|€90.00|€32.50|€0.00|€0.00|€130.00"; got != want {
+		t.Errorf("the last game and the total are\n%s, want\n%s", got, want)
 	}
 }
 

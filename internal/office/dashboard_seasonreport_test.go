@@ -58,11 +58,11 @@ func TestTheBoardSeesEachGameBesideTheLastSeason(t *testing.T) {
 
 	want := []string{
 		"Lynx {Played:1 SeasonTickets:2 SingleTickets:1 Attendance:1 NoShows:2 TicketsMinor:7000 AveragePriceMinor:2333 " +
-			"SharesMinor:4000 RevenueMinor:7000 DeferredMinor:0} last 4000",
+			"SharesMinor:4000 RevenueMinor:7000 DeferredMinor:0 ImportedMinor:0} last 4000",
 		"Bears {Played:0 SeasonTickets:2 SingleTickets:0 Attendance:0 NoShows:0 TicketsMinor:8000 AveragePriceMinor:4000 " +
-			"SharesMinor:8000 RevenueMinor:8000 DeferredMinor:8000} last 2000",
+			"SharesMinor:8000 RevenueMinor:8000 DeferredMinor:8000 ImportedMinor:0} last 2000",
 		"Final 9 {Played:0 SeasonTickets:0 SingleTickets:1 Attendance:0 NoShows:0 TicketsMinor:3000 AveragePriceMinor:3000 " +
-			"SharesMinor:0 RevenueMinor:3000 DeferredMinor:0}",
+			"SharesMinor:0 RevenueMinor:3000 DeferredMinor:0 ImportedMinor:0}",
 	}
 	for _, name := range []string{"season-9", "second-9", "final-9"} {
 		var report organizer.SeasonReport

@@ -55,7 +55,7 @@ var friendTexts = map[holdfast.NotificationReason]friendText{
 	holdfast.NotificationRecalled: {notValid.subject,
 		locale.Message("The organizer has given the ticket back to its buyer.")},
 	holdfast.NotificationReturned: {locale.Message("You have returned a ticket for {title}"),
-		locale.Message("Your seat is on sale again. If it is sold, any refund goes to the person who bought the ticket.")},
+		locale.Message("You have returned your seat. If it is sold, any refund goes to the person who bought the ticket.")},
 	holdfast.NotificationReturnWithdrawn: {locale.Message("Your ticket for {title} is back"), locale.Message("The ticket is yours again.")},
 	holdfast.NotificationRefunded:        notValid,
 	holdfast.NotificationCancelled:       notValid,

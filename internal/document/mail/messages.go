@@ -266,7 +266,7 @@ var messageTexts = map[holdfast.NotificationReason]messageText{
 		subject:  locale.Message("You have returned a ticket for {title}"),
 		linkText: locale.Message("View my order"),
 		paragraphs: []string{
-			locale.Message("Your seat is on sale again. We will refund you when it is sold."),
+			locale.Message("You have returned your seat. We will refund you when it is sold."),
 			locale.Message(
 				"If nobody buys it, there is no refund. You can take the ticket back unless someone is already buying it."),
 		},

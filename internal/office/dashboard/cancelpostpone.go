@@ -143,6 +143,9 @@ func (d *Dashboard) cancel(req *request) error {
 	page := announcePage{Path: "cancel", Question: "Cancel the event?", Button: "Cancel and refund all orders",
 		Form: req.fields("cancel-text", "all-dates", "credit-days")}
 	success := "The event is cancelled."
+	if len(req.Event.Seasons) > 0 && !in.AllDates {
+		page.Button = "Cancel and refund this game"
+	}
 	if in.AllDates {
 		page.Question = "Cancel all coming dates of the show?"
 		success = "All coming dates are cancelled. Each date shows the progress of its own refunds."

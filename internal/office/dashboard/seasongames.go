@@ -21,7 +21,7 @@ var gameStateTexts = map[string]string{"covered": "On the season ticket", "playe
 
 var gameResultTexts = map[string]string{
 	"transfer":  "The friend gets an email. Until they accept, the holder has a separate ticket for the game.",
-	"return":    "The seat is on sale for that game. The buyer is refunded when it is sold.",
+	"return":    "The seat is returned for that game. The buyer is refunded when it is sold.",
 	"detach":    "The game has a separate ticket. Choose its new seat.",
 	"take_back": "The holder has the game again, on its separate ticket.",
 	"refund":    "The game's share is refunded, and its seat is on sale. If staff took the payment, pay it out on the order's page.",

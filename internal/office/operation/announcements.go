@@ -85,6 +85,10 @@ func init() {
 	})
 	handle(organizer.PreviewCancellation, func(c *Call, in *organizer.Cancellation) (organizer.Announcement, error) {
 		change := "The sale closes permanently, and every order is refunded, including fees."
+		if len(c.Event.Seasons) > 0 && !in.AllDates {
+			change = "The sale closes permanently, and single tickets are refunded, including fees. Season tickets stay valid for their " +
+				"other games, and get back this game's share. Imported tickets get no money from here."
+		}
 		if err := cmp.Or((&command.CancelEvent{CreditDays: in.CreditDays}).Validate(), c.checkCredit("credit_days", in.CreditDays > 0)); err != nil {
 			return organizer.Announcement{}, err
 		}

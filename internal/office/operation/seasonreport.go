@@ -222,7 +222,7 @@ func (c *Call) gameReport(
 		line.Starts = timezone.In(startMs(game), spec.TimeZone.Name)
 	}
 	addFigures(&line.GameFigures, organizer.GameFigures{SingleTickets: own.Valid, Attendance: door.Arrived,
-		TicketsMinor: own.GrossMinor + own.Imported.AmountMinor, RevenueMinor: own.RevenueMinor})
+		TicketsMinor: own.GrossMinor + own.Imported.AmountMinor, RevenueMinor: own.RevenueMinor, ImportedMinor: own.Imported.AmountMinor})
 	for _, season := range game.Seasons {
 		games := revenues[season.ID].Games
 		if int(season.Game) >= len(games) { // it has left the season between the two reads
@@ -230,7 +230,7 @@ func (c *Call) gameReport(
 		}
 		share := games[season.Game]
 		part := organizer.GameFigures{SeasonTickets: share.Tickets, SharesMinor: share.SharesMinor, RevenueMinor: share.SharesMinor,
-			TicketsMinor: share.SharesMinor + share.ImportedMinor}
+			TicketsMinor: share.SharesMinor + share.ImportedMinor, ImportedMinor: share.ImportedMinor}
 		if !share.IsEarned {
 			part.DeferredMinor = share.SharesMinor
 		}
@@ -253,6 +253,7 @@ func addFigures(sum *organizer.GameFigures, more organizer.GameFigures) {
 	sum.SharesMinor += more.SharesMinor
 	sum.RevenueMinor += more.RevenueMinor
 	sum.DeferredMinor += more.DeferredMinor
+	sum.ImportedMinor += more.ImportedMinor
 	if tickets := int64(sum.SeasonTickets + sum.SingleTickets); tickets > 0 {
 		sum.AveragePriceMinor = eventspec.Share(sum.TicketsMinor, 1, tickets)
 	}

@@ -14,6 +14,10 @@ import (
 func SeasonTable(r *organizer.SeasonReport) sheet.Table {
 	table := sheet.Table{Name: "Season", Columns: []string{"game", "day", "class", "season_tickets", "single_tickets", "attendance",
 		"no_shows", "average_price", "revenue", "deferred"}}
+	hasImports := r.Total.ImportedMinor != 0
+	if hasImports {
+		table.Columns = append(table.Columns, "sold_elsewhere")
+	}
 	var lastTotal *organizer.GameFigures
 	if r.Last != nil {
 		table.Columns = append(table.Columns, "last_attendance", "last_average_price", "last_revenue")
@@ -30,6 +34,9 @@ func SeasonTable(r *organizer.SeasonReport) sheet.Table {
 		}
 		cells := []any{title, day, class, f.SeasonTickets, f.SingleTickets, attendance, noShows, money(f.AveragePriceMinor),
 			money(f.RevenueMinor), money(f.DeferredMinor)}
+		if hasImports {
+			cells = append(cells, money(f.ImportedMinor))
+		}
 		if last != nil {
 			cells = append(cells, last.Attendance, money(last.AveragePriceMinor), money(last.RevenueMinor))
 		}

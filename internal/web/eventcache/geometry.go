@@ -1,6 +1,7 @@
 package eventcache
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -24,6 +25,7 @@ type Geometry struct {
 	Plan     *floorplan.Plan
 	Outlines template.HTML // see VenueOutlines
 	// OnSale has the tiers of tickets that some seat has. A date of a show can have tiers that only other dates' plans use.
+	// A season lacks those whose seats are all for single tickets.
 	OnSale holdfast.TierSet
 
 	section    []uint16 // the section of each seat
@@ -291,6 +293,7 @@ func NewGeometry(event view.Event, nowMs int64) *Geometry {
 		}
 	}
 	g.setRestricted(event, nowMs)
+	g.dropTiersOfSingles(&event)
 	document, _ := json.Marshal(out) // cannot fail: plain structs of text and numbers
 	g.Document = httpcache.NewBody(document)
 	return g
@@ -305,6 +308,24 @@ func TiersOnSale(spec *eventspec.Spec) (onSale holdfast.TierSet) {
 		}
 	}
 	return onSale
+}
+
+// dropTiersOfSingles keeps a season from advertising the price of seats that it does not sell.
+func (g *Geometry) dropTiersOfSingles(event *view.Event) {
+	spec := &event.Spec
+	if spec.Season.Allocation == "" {
+		return
+	}
+	var sold holdfast.TierSet
+	for unit, a := range event.Layout.Allocations(spec) {
+		tier := holdfast.TierIndex(g.tier[unit])
+		_, exists := event.Layout.SeatLocation(holdfast.SeatIndex(unit))
+		isForSingles := a != holdfast.Public && g.keptBack[unit] && spec.AllocationName(a) == eventspec.SinglesName
+		if exists && !isForSingles && g.OnSale.Has(tier) {
+			sold = sold.With(tier)
+		}
+	}
+	g.OnSale = cmp.Or(sold, g.OnSale) // without any seat, it shows its prices as sold out
 }
 
 // hiddenSection returns a unit's section, and whether visitors see placeholders instead of its units.

@@ -22,7 +22,7 @@ var gameStateTexts = map[holdfast.GameState]string{
 	holdfast.GameOwnTicket:       locale.Message("Separate ticket"),
 	holdfast.GameTransferPending: locale.Message("Transfer pending"),
 	holdfast.GameTransferred:     locale.Message("Transferred"),
-	holdfast.GameReturned:        locale.Message("Your seat is on sale"),
+	holdfast.GameReturned:        locale.Message("Returned for resale"),
 	holdfast.GameRefunded:        locale.Message("Refunded"),
 	holdfast.GameExchanged:       locale.Message("Exchanged"),
 }
@@ -89,6 +89,9 @@ func (s *Service) writeChangeGame(p *server.PageRequest, t heldTicket, g *ticket
 		v.PendingUntil = acceptDeadline(onDate, g.Pending)
 		v.PendingTo = s.personOf(onDate.Request, g.Pending.ID.Hold()).Email.String()
 	}
+	if v.CanReturn || v.Returned {
+		v.OnSaleFrom = onSaleFrom(p, t.Seat, spec)
+	}
 	if !v.IsOfFriend {
 		v.Refund = present.Money(p, g.ResaleMinor)
 		v.Kept = present.Money(p, g.KeptMinor)
@@ -119,7 +122,7 @@ func (s *Service) changeGameForm(r *server.Request, t heldTicket) error {
 		done = l.Text("We have emailed your friend. Until they accept, you have a separate ticket for this game.")
 	case "return":
 		action = holdfast.ReturnGame
-		done = l.Text("Your seat is on sale for this game. Your season ticket stays valid for the others.")
+		done = l.Text("You have returned your seat for this game. Your season ticket stays valid for the others.")
 	case "cancel-transfer", "withdraw-return":
 		action = holdfast.TakeBackGame
 		done = l.Text("The game is yours. Enter with its separate ticket, not with your season ticket.")

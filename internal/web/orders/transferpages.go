@@ -79,6 +79,26 @@ func deadline(p *server.PageRequest, h eventspec.Handover) string {
 	return ""
 }
 
+// onSaleFrom returns in words when a date releases the allocation that has a seat of the page's event, or "" if it has done so or
+// needs not. The event is that date or one of its seasons.
+func onSaleFrom(p *server.PageRequest, seat holdfast.SeatIndex, date *eventspec.Spec) string {
+	own := p.View.Event
+	allocations := own.Layout.Allocations(&own.Spec)
+	if int(seat) >= len(allocations) {
+		return ""
+	}
+	a, err := date.FindAllocation(own.Spec.AllocationInGames(allocations[seat]))
+	nowMs := p.Now().UnixMilli()
+	if err != nil || !date.IsOnHold(a, nowMs) {
+		return ""
+	}
+	release := date.Allocations[a-1].Release
+	if soldAs := date.AllocationsAt(nowMs); !release.IsSet() || soldAs != nil && soldAs[a] == holdfast.Public {
+		return ""
+	}
+	return eventinfo.Date(release.UnixMs, date, p.Locale)
+}
+
 // acceptDeadline returns in words until when a transfer can be accepted.
 func acceptDeadline(p *server.PageRequest, pending holdfast.Transfer) string {
 	spec := &p.View.Event.Spec
@@ -108,6 +128,9 @@ func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong m
 		}
 		v.Unsellable = outcome == holdfast.ReturnUnsellable
 		v.CanReturn = !v.Unsellable
+	}
+	if v.CanReturn || c.returned {
+		v.OnSaleFrom = onSaleFrom(p, t.Seat, spec)
 	}
 	if (v.CanReturn || c.returned) && !v.IsOfFriend {
 		preview, err := s.cfg.Client.PreviewReturn(p.Context(), p.Event.Ref, t.link.order.ID, t.Seat)
@@ -154,9 +177,9 @@ func (s *Service) changeTicketForm(r *server.Request, t heldTicket) error {
 		done = l.Text("The transfer was cancelled. The ticket is still yours.")
 	case "return":
 		err = s.returnTicket(r, t)
-		done = l.Text("Your seat is on sale again. We will refund you when it is sold.")
+		done = l.Text("You have returned your seat. We will refund you when it is sold.")
 		if t.link.only != 0 {
-			done = l.Text("Your seat is on sale again. If it is sold, any refund goes to the person who bought the ticket.")
+			done = l.Text("You have returned your seat. If it is sold, any refund goes to the person who bought the ticket.")
 		}
 	case "withdraw-return":
 		if err = s.withdrawReturn(r, t); errors.Is(err, holdfast.SeatTaken) {

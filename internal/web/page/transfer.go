@@ -25,6 +25,7 @@ type ChangeTicketView struct {
 
 	CanReturn    bool
 	ReturnUntil  string
+	OnSaleFrom   string // set if an allocation keeps the seat off sale until then
 	OffersCredit bool
 	Returned     bool           // it waits for its resale, and can be taken back
 	Refund, Kept holdfast.Money // what the resale gives back, and the fees that it does not
