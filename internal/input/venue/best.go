@@ -15,8 +15,12 @@ import (
 // This file puts the rows and sections of a drawing in the order in which the best seats are sold. An editor of plans
 // writes them as they were drawn.
 
+// equallyNearTenths is how much further from the stage than another a section may be, and still count as equally near.
+const equallyNearTenths = 4 * 10 * floorplan.RowPitch
+
 // SortByStage puts the rows of each section, and then the sections, in the order of their nearest seat's distance from
-// the stage. Every row must have points. General admission comes last. It reports whether the plan has a stage.
+// the stage. Of sections that are about equally near, the one nearest to the stage's middle comes first, so a rink's corners
+// follow its sides. Every row must have points. General admission comes last. It reports whether the plan has a stage.
 func SortByStage(spec *eventspec.Spec) bool {
 	at := slices.IndexFunc(spec.Shapes, func(s eventspec.Shape) bool { return floorplan.IsStage(s.Text) })
 	if at < 0 {
@@ -34,6 +38,20 @@ func SortByStage(spec *eventspec.Spec) bool {
 		return s.Rows[0]
 	}
 	slices.SortStableFunc(spec.Sections, func(a, b eventspec.Section) int { return compareRows(front(a), front(b)) })
+
+	middle := stage.Min.Add(stage.Max).Div(2)
+	offCentre := func(s eventspec.Section) float64 {
+		return distance(image.Rectangle{Min: middle, Max: middle}, front(s).Points)
+	}
+	for rest := spec.Sections; len(rest) > 0; {
+		limit := distance(stage, front(rest[0]).Points) + equallyNearTenths
+		n := 1
+		for n < len(rest) && distance(stage, front(rest[n]).Points) <= limit {
+			n++
+		}
+		slices.SortStableFunc(rest[:n], func(a, b eventspec.Section) int { return cmp.Compare(offCentre(a), offCentre(b)) })
+		rest = rest[n:]
+	}
 	return true
 }
 
@@ -73,7 +91,7 @@ func outOfOrder(spec *eventspec.Spec) string {
 		}
 		tier := cmp.Or(section.Rows[0].Tier, section.Tier)
 		own := front{section.Name, distance(boxOf(spec.Shapes[at].Points), section.Rows[0].Points)}
-		if before := furthest[tier]; before.distance > 2*own.distance+marginTenths {
+		if before := furthest[tier]; before.distance > own.distance+max(own.distance+marginTenths, equallyNearTenths) {
 			return fmt.Sprintf("best available sells section %q before %q, which is much nearer the stage: "+
 				"tick “Nearest to the stage” in the plan editor to sort them", before.section, own.section)
 		} else if own.distance > before.distance {

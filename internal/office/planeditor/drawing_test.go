@@ -200,6 +200,27 @@ func TestProblemsAreShownWhereTheyAre(t *testing.T) {
 	}
 }
 
+func TestCentralBlocksSellBeforeThoseThatAreEquallyNear(t *testing.T) {
+	d := open(t, `{tiers: [Gold], shapes: [{text: Rink, points: [[-1000, -500], [1000, 500]]}], sections: [
+		{name: Terrace, tier: Gold, capacity: 9}, {name: Upper, tier: Gold, at: [0, 900], rows: A x 9},
+		{name: Corner, tier: Gold, at: [-1010, 510], turn: 45, rows: A x 2}, {name: Left, tier: Gold, at: [-600, 590], rows: A x 9},
+		{name: Centre, tier: Gold, at: [0, 600], rows: A x 9}]}`)
+	d.ByStage = true
+	plan := saved(t, d)
+	var names []string
+	for _, section := range plan.Sections {
+		names = append(names, section.Name)
+	}
+	if got := strings.Join(names, " "); got != "Centre Left Corner Upper Terrace" || len(venue.Faults(plan)) > 0 {
+		t.Errorf("the order is %s, with the faults %q", got, venue.Faults(plan))
+	}
+	d, err := Open(plan)
+	must(t, err)
+	if !d.ByStage {
+		t.Error("the sorted plan opens with an order of its own")
+	}
+}
+
 func TestPlansPastALimitAreRefused(t *testing.T) {
 	for want, edit := range map[string]func(*Drawing){
 		"the plan needs seats":                func(d *Drawing) { d.Items = d.Items[2:] },

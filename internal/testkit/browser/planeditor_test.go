@@ -367,6 +367,60 @@ func TestTheEditorLosesNothing(t *testing.T) {
 	p.wellBehaved()
 }
 
+func TestEachTabKeepsItsOwnDraft(t *testing.T) {
+	p, _ := newPlanTab(t)
+	p.saveVenue("Hall", "Leeds", "Europe/London")
+	p.add("rows")
+	p.save()
+	path := eval[string](p.tab, "location.pathname + location.search")
+	const names = "state.drawing.items.map(item => item.name)"
+	// Transactions run in their order, so this one waits for those that store the draft.
+	const stored = `import('/dashboard/static/plan-draft.js').then(({ inStorage }) => inStorage(store => store.count()))`
+	reopen := func(p planTab, want string) {
+		t.Helper()
+		p.toFront()
+		p.eval("wait for the draft", stored)
+		p.open(path)
+		p.rest()
+		p.want("the drawing", names, want)
+	}
+	second := planTab{&organizerTab{tab: p.anotherTab()}}
+	second.open(path)
+	second.rest()
+	second.add("bar")
+	p.toFront()
+	p.add("stage")
+	reopen(second, "Block A,Bar")
+	reopen(p, "Block A,Stage")
+	p.save()
+	p.want("the saved plan", names, "Block A,Stage")
+	reopen(second, "Block A,Bar")
+	second.untilText("the other tab's plan is named", "#plan-message", "has saved this plan since")
+	if drafts := eval[int](second.tab, stored); drafts != 1 {
+		t.Errorf("the browser keeps %d drafts, want 1", drafts)
+	}
+}
+
+func TestASmallBoxIsDraggedAndCopiedWithItsBlockedSeat(t *testing.T) {
+	p, _ := newPlanTab(t)
+	p.saveVenue("Hall", "Leeds", "Europe/London")
+	p.add("box")
+	p.push("[data-mode=seats]")
+	p.drag(seatOf("Box 1", 0, 1))
+	p.push("[data-mark=blocked]")
+	p.push("[data-mode=arrange]")
+	p.drag(middleOf("Box 1"))
+	for range 5 {
+		p.push("[data-do=zoom-out]")
+	}
+	p.drag(middleOf("Box 1"), point(0, 300), point(0, 600))
+	p.want("the dragged box", itemNamed("Box 1")+".rows.map(row => row.at[1] > 5000)", "true,true")
+	p.push("[data-do=duplicate]")
+	p.save()
+	p.want("the blocked seats", "state.drawing.items.map(item => item.rows[0].marks.indexOf(16))", "1,1")
+	p.wellBehaved()
+}
+
 func TestADinnerIsDrawnWithinTheLimits(t *testing.T) {
 	p, _ := newPlanTab(t)
 	p.saveVenue("Hall", "Leeds", "Europe/London")
@@ -434,6 +488,20 @@ func TestAPlanOnSaleIsEditedByKeyboard(t *testing.T) {
 	buyer.until("their seats can be pressed", `document.querySelector('.seat[aria-label*="Table 5"]')`)
 	buyer.check("tables-on-a-phone")
 	buyer.wellBehaved()
+
+	buyer.open("/e/" + eventName + "/seats")
+	buyer.until("the map is ready", `document.body.dataset.ready`)
+	buyer.do("take the best seats", click("#best button"))
+	buyer.payWith("pm_card_visa", "ada@example.org")
+	buyer.orderShown()
+	p.toFront()
+	p.open("/dashboard/events/" + eventName + "/edit/seats")
+	p.rest()
+	p.drag(middleOf("Stalls"))
+	p.keys(kb.ArrowRight)
+	p.want("the message after a move", "document.querySelector('#plan-message').textContent", "")
+	p.keys(kb.Delete)
+	p.untilText("the sold seat is named at once", "#plan-message", "is sold or in a basket")
 }
 
 // Firefox gives a test's script its own copies of the modules, so this test reads the inputs and not the editor's state.

@@ -1,5 +1,5 @@
 // The tool Blocks of the seating plan editor: select items, drag them with snapping, and turn or resize them by Konva's handles.
-import { drop, itemAt, Konva, lift, newShape, scale, top, view } from "./plan-canvas.js";
+import { drop, itemAt, Konva, lift, newShape, scale, stage, top, view } from "./plan-canvas.js";
 import { resize, transformSelected } from "./plan-commands.js";
 import { boxOf, shift, touch } from "./plan-model.js";
 import { colours, figureOf } from "./plan-paint.js";
@@ -11,6 +11,9 @@ import { onChange, selectedItems, state, update } from "./plan-store.js";
 
 const SNAP_PIXELS = 6;
 const GRID = 50;
+const GRIP_PIXELS = 30; // between two handles, so that there is room to drag the item itself
+const CORNERS = ["top-left", "top-right", "bottom-left", "bottom-right"];
+const SIDES = ["top-center", "middle-left", "middle-right", "bottom-center"];
 
 // The handles change this rectangle around the selection, and the items follow it.
 const frame = new Konva.Rect({ listening: false });
@@ -36,8 +39,10 @@ function showSelection() {
   const isSingle = items.length === 1;
   const { x, y, width, height } = isSingle ? figureOf(items[0]).frame : boxOf(items);
   frame.setAttrs({ x, y, width, height, rotation: isSingle ? items[0].turn : 0, scaleX: 1, scaleY: 1, skewX: 0, skewY: 0 });
+  const hasRoom = [width, height].map((length) => length * scale() >= GRIP_PIXELS);
   handles.setAttrs({
-    resizeEnabled: isSingle && items[0].kind !== "tables" && width > 0 && height > 0,
+    resizeEnabled: isSingle && items[0].kind !== "tables" && width > 0 && height > 0 && hasRoom.includes(true),
+    enabledAnchors: hasRoom.includes(false) ? CORNERS : [...CORNERS, ...SIDES],
     borderStroke: colours.accent, anchorStroke: colours.accent,
   });
 }
@@ -150,6 +155,7 @@ function paintSelection(c) {
 export function startArranging() {
   top.add(newShape(paintSelection), frame, handles);
   onChange(showSelection);
+  stage.on("scaleYChange", showSelection);
   let undoFrame = new DOMMatrix();
   let turns = false;
   handles.on("transformstart", () => {

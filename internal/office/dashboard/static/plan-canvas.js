@@ -152,11 +152,13 @@ export function fit(box = state.drawing.items.length ? boxOf(state.drawing.items
 
 /**
  * @param {Box} box
+ * @param {number} [pixels] that must be left around it
  * @returns {boolean}
  */
-export function isInView({ x, y, width, height }) {
+export function isInView({ x, y, width, height }, pixels = 0) {
   const shown = view();
-  return x >= shown.x && y >= shown.y && x + width <= shown.x + shown.width && y + height <= shown.y + shown.height;
+  const gaps = [x - shown.x, y - shown.y, shown.x + shown.width - x - width, shown.y + shown.height - y - height];
+  return Math.min(...gaps) * scale() >= pixels;
 }
 
 /** @param {CanvasRenderingContext2D} c */

@@ -3,7 +3,7 @@ import { fit, isInView, view } from "./plan-canvas.js";
 import {
   around, boxOf, frameOf, freeName, keyed, MARKS, middleOf, ROW_PITCH, SEAT_PITCH, shift, touch, transformed, withItems,
 } from "./plan-model.js";
-import { ask } from "./plan-page.js";
+import { ask, find } from "./plan-page.js";
 import { edit, selectedItems, state } from "./plan-store.js";
 
 /** @typedef {import("./plan-model.js").Drawing} Drawing */
@@ -12,6 +12,7 @@ import { edit, selectedItems, state } from "./plan-store.js";
 /** @typedef {NonNullable<Item["form"]>} Fields */
 
 const GANGWAY = 3 * SEAT_PITCH;
+const EDGE_PIXELS = 20; // a new item that is nearer to the edge of the view is easy to miss
 
 /**
  * Lets the server apply some fields of their form to the items with seats, and renew their outlines.
@@ -88,6 +89,14 @@ function withFreeTables(drawing, items) {
 }
 
 /**
+ * @param {number} marks of a seat
+ * @returns {number} those of its copy, which nobody has bought, and which a date has yet to block
+ */
+function marksOfCopy(marks) {
+  return marks & ~(MARKS.taken | MARKS.blockChanged) | (marks & MARKS.blocked ? MARKS.blockChanged : 0);
+}
+
+/**
  * Adds new items under names that no section has, and selects them.
  * @param {Drawing} drawing
  * @param {Item[]} items
@@ -98,13 +107,12 @@ function withNew(drawing, items) {
   const fresh = items.map((item) => {
     const name = item.kind === "shape" ? item.name : freeName(item.name, taken);
     taken.add(name);
-    const ofDate = MARKS.blocked | MARKS.blockChanged | MARKS.taken;
-    const rows = item.rows.map((row) => ({ ...row, marks: row.marks.map((marks) => marks & ~ofDate) }));
+    const rows = item.rows.map((row) => ({ ...row, marks: row.marks.map(marksOfCopy) }));
     return keyed({ ...item, name, rows, was: "", id: "" });
   });
   Object.assign(state, { tool: "arrange", selected: new Set(fresh.map((item) => item.key)), seats: new Map() });
   const next = { ...drawing, items: [...drawing.items, ...fresh] };
-  if (!isInView(boxOf(fresh))) fit(boxOf(next.items));
+  if (!isInView(boxOf(fresh), EDGE_PIXELS)) fit(boxOf(next.items));
   return next;
 }
 
@@ -139,6 +147,7 @@ export function add(preset, at) {
     const to = { ...from, x: middle.x - from.width / 2, y: middle.y - from.height / 2 };
     const others = at ? [] : drawing.items.map((other) => boxOf([other])).sort((a, b) => a.y - b.y);
     for (const other of others) if (touch(other, to, GANGWAY - 1)) to.y = other.y + other.height + GANGWAY;
+    find(".plan-panel", HTMLElement).scrollTo(0, 0); // to the new item's name
     return withNew(drawing, [transformed(item, shift(to.x - from.x, to.y - from.y))]);
   });
 }

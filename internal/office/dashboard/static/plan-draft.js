@@ -1,4 +1,7 @@
 // Keeps the unsaved drawing of the seating plan editor in the browser. IndexedDB has room for a stadium and an image.
+//
+// Each change is stored under its time, and replaces only the draft from which it comes. So two tabs never overwrite or delete
+// each other's work. A tab remembers the time of its draft in sessionStorage, to find it after a reload.
 import { opened } from "./plan-model.js";
 import { root, say, start } from "./plan-page.js";
 import { onChange, state, stored, update } from "./plan-store.js";
@@ -48,18 +51,46 @@ export async function inStorage(use) {
 /** The latest drawing that a reload would not lose. */
 let kept = stored;
 
+/** @type {Set<number>} the times of the drafts that this page has opened or stored */
+const ownDrafts = new Set();
+
+/** @param {Partial<typeof state>} [draft] takes the place of this page's drafts; without it, they are only deleted */
+async function replaceDraft(draft) {
+  const time = Date.now() + Math.random(); // the fraction tells those of one millisecond apart
+  const replaced = [...ownDrafts];
+  ownDrafts.add(time);
+  await inStorage((store) => {
+    if (draft) store.put(draft, [...draftKey, time]);
+    for (const old of replaced) store.delete([...draftKey, old]);
+    return store.count();
+  });
+  for (const old of replaced) ownDrafts.delete(old);
+  sessionStorage.setItem(String(draftKey), String(time));
+}
+
+/** @returns {Promise<typeof state | undefined>} this tab's draft, or else the latest since this tab last changed the plan */
+async function findDraft() {
+  const since = Number(sessionStorage.getItem(String(draftKey)));
+  const keys = await inStorage((store) => store.getAllKeys(IDBKeyRange.bound([...draftKey, since], [...draftKey, Infinity])));
+  const times = keys.map((key) => Number(/** @type {IDBValidKey[]} */ (key).at(-1)));
+  const time = times.includes(since) ? since : times.at(-1);
+  if (time === undefined) return undefined;
+  ownDrafts.add(time);
+  sessionStorage.setItem(String(draftKey), String(time));
+  return inStorage((store) => store.get([...draftKey, time]));
+}
+
 /** Deletes the draft, before the page is left on purpose. */
 export async function forgetDraft() {
   kept = state.drawing;
-  await inStorage((store) => store.delete(draftKey)).catch(() => {}); // without storage there is no draft
+  await replaceDraft().catch(() => {}); // without storage there is no draft
 }
 
 /** Stores the drawing, or deletes the draft if undo has led back to the stored plan. */
 async function keepDraft() {
   const { drawing, version, fixedTiers } = state;
   try {
-    if (drawing === stored) await inStorage((store) => store.delete(draftKey));
-    else await inStorage((store) => store.put({ drawing, version, fixedTiers }, draftKey));
+    await replaceDraft(drawing === stored ? undefined : { drawing, version, fixedTiers });
     kept = drawing;
   } catch {
     say("This browser cannot keep a draft. Save before you leave the page.", true);
@@ -68,7 +99,7 @@ async function keepDraft() {
 
 /** Continues with the draft, if there is one, and keeps each later change. */
 export async function restoreDraft() {
-  const draft = await inStorage((store) => store.get(draftKey)).catch(() => undefined);
+  const draft = await findDraft().catch(() => undefined);
   if (draft) {
     kept = opened({ ...draft.drawing, byStage: draft.drawing.byStage && !start.orderIsFixed });
     update({ ...draft, drawing: kept });

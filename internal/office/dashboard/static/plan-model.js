@@ -214,6 +214,26 @@ export function usesTier(drawing, tier) {
 }
 
 /**
+ * @param {Drawing} before
+ * @param {Drawing} after
+ * @returns {string | undefined} the name of a held or sold seat that is gone, or has another name or price category
+ */
+export function lostSeat(before, after) {
+  /** @type {(drawing: Drawing, item: Item, row: Row, seat: number) => string} */
+  const termsOf = ({ tiers }, item, row, seat) => [row.label, row.seats[seat], tiers[tierOf(item, row, seat) - 1].name].join("\n");
+  for (const item of before.items) {
+    const next = after.items.find(({ key }) => key === item.key) ?? after.items.find(({ name }) => name === item.name);
+    if (next === item || !item.rows.some((row) => row.marks.some((marks) => marks & MARKS.taken))) continue;
+    const kept = new Set(next?.rows.flatMap((row) => row.seats.map((_, i) => termsOf(after, next, row, i))));
+    for (const row of item.rows) {
+      const lost = row.marks.findIndex((marks, i) => marks & MARKS.taken && !kept.has(termsOf(before, item, row, i)));
+      if (lost >= 0) return `${item.name}, row ${row.label}, seat ${row.seats[lost]}`;
+    }
+  }
+  return undefined;
+}
+
+/**
  * @param {string} name
  * @param {Set<string>} taken
  * @returns {string} the name, or the next one that is not taken: Box 2 after Box 1, and Block B after Block A

@@ -1,5 +1,5 @@
 // The state of the seating plan editor: the drawing with its history, the selection, and the server's report.
-import { opened } from "./plan-model.js";
+import { lostSeat, opened } from "./plan-model.js";
 import { ask, root, say, sayError, start } from "./plan-page.js";
 
 /** @typedef {import("./plan-model.js").Drawing} Drawing */
@@ -89,6 +89,8 @@ export function edit(change) {
   return enqueue(async () => {
     say("");
     const drawing = await change(state.drawing);
+    const lost = lostSeat(state.drawing, drawing); // saving decides, but by then it may be many steps back
+    if (lost) say(`${lost} is sold or in a basket, so it must keep its row, number and price category. Undo brings it back.`, true);
     if (drawing === state.drawing) update();
     else update({ drawing, past: [...state.past.slice(-HISTORY_MAX), state.drawing], future: [] });
   });
