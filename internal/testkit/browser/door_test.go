@@ -51,6 +51,8 @@ type venue struct {
 	vault   *person.Vault
 	now     func() time.Time // of the frontend
 	pages   string           // the dashboard's path of the event at whose door the scanners stand
+	// leavesInvoicesOpen makes sell leave its invoices unpaid.
+	leavesInvoicesOpen bool
 }
 
 func newVenue(t *testing.T, entrances ...string) *venue {
@@ -92,7 +94,7 @@ func (v *venue) sell(name string, seats ...holdfast.SeatIndex) (holdfast.Order, 
 	must(v, err)
 	must(v, person.StoreOf(v.client).PutPerson(ctx, v.event, h.ID, blob))
 	_, err = v.client.Sell(ctx, client.SellRequest{Event: v.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
-		Amount: h.Amount, EmailHash: v.vault.EmailHash("acme", email.MustParse("buyer@example.org"))})
+		InvoiceOpen: v.leavesInvoicesOpen, Amount: h.Amount, EmailHash: v.vault.EmailHash("acme", email.MustParse("buyer@example.org"))})
 	must(v, err)
 	return v.read(h.ID.Order())
 }

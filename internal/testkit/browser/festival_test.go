@@ -27,7 +27,7 @@ func venueOf(t *testing.T, s *webtest.LiveShop) *venue {
 	} {
 		must(t, conn.Of(s.Client()).SubmitToDirectory(t.Context(), c))
 	}
-	return &venue{T: t, url: address, secrets: s.Secrets, now: s.Now}
+	return &venue{T: t, url: address, secrets: s.Secrets, now: s.Now, pages: doorPages}
 }
 
 func (v *venue) signIn(browser *tab, mail string) {

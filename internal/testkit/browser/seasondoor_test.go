@@ -51,6 +51,7 @@ func TestDoorTakesSeasonTicketsOffline(t *testing.T) {
 	v.event = events["owls-final"]
 	_, ofFinal := v.sell("Grace Hopper", 9)
 	v.event = events["owls-season"]
+	v.leavesInvoicesOpen = true
 	order, codes := v.sell("Ada Lovelace", 0, 1, 2)
 	send("owls-season", &command.Refund{Order: order.ID, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{2}})
 

@@ -40,6 +40,7 @@ type Bank struct {
 	*sandbox.Server
 	Provider payment.Provider
 	Cluster  *Cluster
+	URL      string                                              // where browsers are told to pay
 	Methods  payment.Methods                                     // the payment methods that buyers are offered
 	Pay      func(clientSecret, method string) int               // pays like the buyer's browser
 	Handlers map[holdfast.EffectKind]paymentworker.EffectHandler // for emails and webhooks
@@ -63,7 +64,7 @@ func NewBank(g *Cluster) *Bank {
 		WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_test")},
 	})
 	must(g.T, err)
-	b := &Bank{Server: server, Provider: p, Cluster: g}
+	b := &Bank{Server: server, Provider: p, Cluster: g, URL: "http://bank"}
 	b.Pay = func(clientSecret, method string) int {
 		form := url.Values{
 			"key":            {publishable.Reveal()},
@@ -95,8 +96,8 @@ func (b *Bank) DirectPayments() *checkout.DirectPayments {
 		paymentworker.Config{Client: c, Provider: b.Provider, Name: "w" + b.Cluster.T.Name(), ConcurrentEffectsMax: 4,
 			Handlers: b.Handlers, Traits: func(holdfast.EventID) []byte { return []byte("key of cards") }})
 	b.shared = checkout.NewDirectPayments(c, b.Provider, b.worker,
-		checkout.ProviderInfo{Name: "sandbox", PublishableKey: "pk_test_x",
-			SandboxURL: "http://bank", Methods: b.Methods,
+		checkout.ProviderInfo{Name: "sandbox", PublishableKey: SandboxInfo(b.Server).PublishableKey,
+			SandboxURL: b.URL, Methods: b.Methods,
 			TestCards: []checkout.TestCard{{ID: "pm_card_visa", Number: "4242 4242 4242 4242", Text: "The payment succeeds"}}})
 	return b.shared
 }

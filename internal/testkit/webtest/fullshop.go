@@ -163,6 +163,9 @@ func NewFullShop(t *testing.T, file string) *FullShop {
 	g := NewEmptyCluster(t, testcluster.Config{})
 	ctx := t.Context()
 	s := &FullShop{T: t, Bank: NewBank(g), Vault: person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.Client))}
+	bank := httptest.NewServer(s.Bank.Handler()) // for a real browser
+	t.Cleanup(bank.Close)
+	s.Bank.URL = bank.URL
 	office := operation.New(operation.Config{DataClient: g.Client, Vault: s.Vault, NoRateLimit: true,
 		PaymentLinkPath: Secrets.PaymentLinkPath,
 		Signer:          func(ctx context.Context) (*ticketcode.Signer, error) { return Secrets.TicketSigner(ctx, g.Client) }})
