@@ -192,7 +192,7 @@ func BenchmarkSeasonDoor(b *testing.B) {
 	before := heap()
 	for game := range games {
 		for _, ticket := range tickets { // not through the log, whose table of retries would count as memory of the scans
-			m.scan(&command.Scan{Header: command.Header{Event: gameNo(game)}, Scan: holdfast.ScanID(c.newID()), Ticket: ticket.Ref, Door: "North"})
+			_ = m.scan(&command.Scan{Header: command.Header{Event: gameNo(game)}, Scan: holdfast.ScanID(c.newID()), Ticket: ticket.Ref, Door: "North"})
 		}
 	}
 	bytesPerEntry := (heap() - before) / float64(games*len(tickets))

@@ -73,7 +73,7 @@ func (c *club) gameStates(order holdfast.OrderID) string {
 	for _, g := range c.gamesOf(order) {
 		states = append(states, g.State)
 	}
-	return fmt.Sprint(states)
+	return fmt.Sprintf("%v", states)
 }
 
 func (c *club) seasonRevenue() view.SeasonRevenue {

@@ -61,7 +61,8 @@ func (s *state) validateSeasons() error {
 		if e.spec.IsSeason() != (e.season != nil) {
 			return fmt.Errorf("%s is a season only in its description, or only in its records", e.id)
 		}
-		if e.season != nil && !(s.hasValidGames(e.season) && e.season.hasValidUnits() && s.hasValidTickets(eventIndex(index))) {
+		isValid := e.season == nil || s.hasValidGames(e.season) && e.season.hasValidUnits() && s.hasValidTickets(eventIndex(index))
+		if !isValid {
 			return fmt.Errorf("the season %s has invalid games, seats or tickets", e.id)
 		}
 	}

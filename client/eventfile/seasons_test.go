@@ -40,7 +40,7 @@ func describeSeason(s *eventspec.Spec) string {
 		tiers = append(tiers, t.Name)
 	}
 	for _, p := range s.Phases {
-		phases = append(phases, fmt.Sprint(p.Name, p.Allocations, p.WaitingRoom))
+		phases = append(phases, fmt.Sprintf("%s%d %v", p.Name, p.Allocations, p.WaitingRoom))
 	}
 	return fmt.Sprintln(s.Title, s.Season.Games, inUTC(s.Details.Starts), inUTC(s.Details.Ends), tiers, s.NormalPrices(), phases,
 		s.Allocations[0].Name, s.Allocations[0].Size(), s.HoldRules.SeatsPerBuyer)

@@ -314,7 +314,8 @@ func TestARenewalRefusesBadInput(t *testing.T) {
 			_, err := organizer.StartRenewal.Call(t.Context(), s.Staff, in)
 			refusal, isRefused := errors.AsType[*holdfast.Refusal](err)
 			invalid, isInvalid := errors.AsType[*holdfast.Error](err)
-			if !(isRefused && refusal.Field == field || isInvalid && invalid.Field == field) {
+			namesField := isRefused && refusal.Field == field || isInvalid && invalid.Field == field
+			if !namesField {
 				t.Errorf("%+v: %v, want an error about %s", in, err, field)
 			}
 		}

@@ -92,7 +92,7 @@ func (req *request) addBasketToLastSale(page *sellPage) error {
 	if err != nil {
 		return err
 	}
-	page.SoldTotal.AmountMinor = p.Purchase.FirstSaleMinor()
-	page.SoldDates = len(p.Purchase.Dates())
+	page.SoldTotal.AmountMinor = p.FirstSaleMinor()
+	page.SoldDates = len(p.Dates())
 	return nil
 }
