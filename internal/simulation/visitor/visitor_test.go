@@ -35,6 +35,13 @@ func (d *scriptedFrontend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	answer(w)
 }
 
+// requests takes the lock, because a broken connection does not order the handler before the test.
+func (d *scriptedFrontend) requests() []*http.Request {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.asked
+}
+
 func says(status int, body string) func(http.ResponseWriter) {
 	return func(w http.ResponseWriter) {
 		w.WriteHeader(status)
@@ -69,8 +76,8 @@ func TestFailoverRepeatsIdempotencyKey(t *testing.T) {
 		t.Fatalf("%+v, %v, %d attempts failed; want h.ID = %q, failed = 1", h, err, failed, "hold_1")
 	}
 	for _, d := range []*scriptedFrontend{dying, sound} {
-		if len(d.asked) != 1 || d.asked[0].Header.Get("Idempotency-Key") != "key" {
-			t.Errorf("a frontend got %d requests, or one without the key", len(d.asked))
+		if len(d.requests()) != 1 || d.requests()[0].Header.Get("Idempotency-Key") != "key" {
+			t.Errorf("a frontend got %d requests, or one without the key", len(d.requests()))
 		}
 	}
 }
@@ -90,8 +97,8 @@ func TestRefusalIsNotRetried(t *testing.T) {
 		p.RetryAfter != 7*time.Millisecond {
 		t.Errorf("%+v", err)
 	}
-	if len(d.asked) != 1 {
-		t.Errorf("the frontend got %d requests, want 1", len(d.asked))
+	if len(d.requests()) != 1 {
+		t.Errorf("the frontend got %d requests, want 1", len(d.requests()))
 	}
 }
 
@@ -115,10 +122,9 @@ func TestOverloadIsRetriedUntilDeadline(t *testing.T) {
 	if _, err := v.QueueEntry(ctx); err == nil {
 		t.Error("a frontend that is always overloaded gave an answer")
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if last := d.asked[len(d.asked)-1]; len(d.asked) != 6 || last.Header.Get("Authorization") != "Queue t" {
-		t.Errorf("%d requests, the last with %q, want 6 and the token", len(d.asked), last.Header.Get("Authorization"))
+	asked := d.requests()
+	if last := asked[len(asked)-1]; len(asked) != 6 || last.Header.Get("Authorization") != "Queue t" {
+		t.Errorf("%d requests, the last with %q, want 6 and the token", len(asked), last.Header.Get("Authorization"))
 	}
 }
 

@@ -31,6 +31,7 @@ func TestVouchersPayAtTheCheckout(t *testing.T) {
 	buyer.do("enter a code", chromedp.SendKeys(chromedp.CSS("#voucher"), codes[0]+kb.Enter))
 	buyer.until("the rest is shown", shows("Left to pay")+` && document.readyState === 'complete'`)
 	buyer.click("details:has(#voucher) summary")
+	buyer.eval("scroll up, since a control that is half under the header counts as too small", "scrollTo(0, 0)")
 	buyer.check("voucher-1-part")
 	buyer.fill("voucher", codes[1])
 	buyer.press("#pay button.large", "Pay by voucher") // the code was not applied, so nothing is charged yet
