@@ -86,9 +86,9 @@ func TestPriorityFollowsTheProof(t *testing.T) {
 				"GET /api/v1/holds/unknown":                  v.class,
 				"GET /api/v1/events/evening/queue":           max(v.class, overload.Waiter),
 				"GET /api/v1/events/evening/queue/challenge": overload.Arrival,
-				"GET /livez":            overload.Internal,
-				"POST /webhooks/stripe": overload.Internal,
-				"POST /dashboard/":      overload.Staff,
+				"GET /livez":                                 overload.Internal,
+				"POST /webhooks/stripe":                      overload.Internal,
+				"POST /dashboard/":                           overload.Staff,
 			} {
 				method, path, _ := strings.Cut(request, " ")
 				status := v.browser.Do(method, s.URL+path, nil, v.headers...).Status

@@ -2,7 +2,7 @@
 // programs that import holdfast.
 module github.com/holdfast-db/holdfast/internal/testkit/tools
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	github.com/oasdiff/oasdiff

@@ -87,37 +87,37 @@ func cleanHistory() ([]history.Operation, history.Final) {
 		return with(o, func(o *history.Operation) { o.Attempt = 1 })
 	}
 	return []history.Operation{
-			until(op(1, history.Hold, 1, 1, seats{0, 1}, 1*ms, 10, holdfast.OK), rules.HoldTTL),
-			with(op(2, history.Hold, 2, 2, seats{1, 2}, 2*ms, 11, holdfast.SeatHeld), func(o *history.Operation) {
-				o.Unavailable = seats{1}
+		until(op(1, history.Hold, 1, 1, seats{0, 1}, 1*ms, 10, holdfast.OK), rules.HoldTTL),
+		with(op(2, history.Hold, 2, 2, seats{1, 2}, 2*ms, 11, holdfast.SeatHeld), func(o *history.Operation) {
+			o.Unavailable = seats{1}
+		}),
+		first(until(op(1, history.Pay, 1, 1, seats{0, 1}, 6*ms, 12, holdfast.OK), rules.PayWindow)),
+		with(until(op(2, history.Hold, 3, 2, seats{2}, 6*ms, 12, holdfast.OK), rules.HoldTTL),
+			func(o *history.Operation) {
+				o.LogPosition.Slot = 1
+				o.Committed.Slot = 1
 			}),
-			first(until(op(1, history.Pay, 1, 1, seats{0, 1}, 6*ms, 12, holdfast.OK), rules.PayWindow)),
-			with(until(op(2, history.Hold, 3, 2, seats{2}, 6*ms, 12, holdfast.OK), rules.HoldTTL),
-				func(o *history.Operation) {
-					o.LogPosition.Slot = 1
-					o.Committed.Slot = 1
-				}),
-			first(priced(op(1, history.Sell, 1, 1, seats{0, 1}, 10*ms, 13, holdfast.OK))),
-			op(2, history.Release, 3, 2, seats{2}, 14*ms, 14, holdfast.OK),
-			with(op(3, history.Read, 0, 0, seats{0, 2}, 18*ms, 14, holdfast.OK), func(o *history.Operation) {
-				o.States = []holdfast.SeatState{
-					holdfast.Sold,
-					holdfast.Available,
-				}
-				o.LogPosition.Clock = holdfast.Clock(15 * ms / time.Microsecond)
-			}),
-			until(op(3, history.Hold, 4, 3, seats{2}, 22*ms, 15, holdfast.OK), rules.HoldTTL),
-			until(op(4, history.Hold, 5, 4, seats{2}, 10_030*ms, 20, holdfast.OK), rules.HoldTTL),
-			op(3, history.Sell, 4, 3, seats{2}, 10_040*ms, 21, holdfast.HoldExpired),
-			unknown(op(5, history.Hold, 6, 5, seats{3}, 10_050*ms, 22, holdfast.OK)),
-			unknown(with(op(6, history.Hold, 7, 6, seats{4}, 10_060*ms, 0, holdfast.OK), func(o *history.Operation) {
-				o.Committed = holdfast.LogPosition{}
-			})),
-		}, history.Final{
-			Logged: true, Clock: holdfast.Clock(10_100 * ms / time.Microsecond),
-			Seats:  []holdfast.SeatState{holdfast.Sold, holdfast.Sold, holdfast.Held, holdfast.Held, holdfast.Available},
-			Orders: []history.Order{{ID: id(1).Order(), Buyer: buyer(1), Seats: seats{0, 1}}},
-		}
+		first(priced(op(1, history.Sell, 1, 1, seats{0, 1}, 10*ms, 13, holdfast.OK))),
+		op(2, history.Release, 3, 2, seats{2}, 14*ms, 14, holdfast.OK),
+		with(op(3, history.Read, 0, 0, seats{0, 2}, 18*ms, 14, holdfast.OK), func(o *history.Operation) {
+			o.States = []holdfast.SeatState{
+				holdfast.Sold,
+				holdfast.Available,
+			}
+			o.LogPosition.Clock = holdfast.Clock(15 * ms / time.Microsecond)
+		}),
+		until(op(3, history.Hold, 4, 3, seats{2}, 22*ms, 15, holdfast.OK), rules.HoldTTL),
+		until(op(4, history.Hold, 5, 4, seats{2}, 10_030*ms, 20, holdfast.OK), rules.HoldTTL),
+		op(3, history.Sell, 4, 3, seats{2}, 10_040*ms, 21, holdfast.HoldExpired),
+		unknown(op(5, history.Hold, 6, 5, seats{3}, 10_050*ms, 22, holdfast.OK)),
+		unknown(with(op(6, history.Hold, 7, 6, seats{4}, 10_060*ms, 0, holdfast.OK), func(o *history.Operation) {
+			o.Committed = holdfast.LogPosition{}
+		})),
+	}, history.Final{
+		Logged: true, Clock: holdfast.Clock(10_100 * ms / time.Microsecond),
+		Seats:  []holdfast.SeatState{holdfast.Sold, holdfast.Sold, holdfast.Held, holdfast.Held, holdfast.Available},
+		Orders: []history.Order{{ID: id(1).Order(), Buyer: buyer(1), Seats: seats{0, 1}}},
+	}
 }
 
 func TestCleanHistoryPasses(t *testing.T) {
