@@ -189,7 +189,7 @@ func writeCatalogue(t *testing.T, file string, l *Locale, found map[message][]st
 	var b bytes.Buffer
 	b.WriteString(head + "\n")
 	for _, m := range slices.SortedFunc(maps.Keys(found), compare) {
-		fmt.Fprintf(&b, "\n#: %s\nmsgid %q\n", strings.Join(found[m], " "), m.text)
+		fmt.Fprintf(&b, "\n#: %s\nmsgid %s\n", strings.Join(found[m], " "), poString(m.text))
 		translation := l.catalogue.GetDomain().GetTranslations()[m.text]
 		text := func(i int) string {
 			if translation == nil {
@@ -198,15 +198,20 @@ func writeCatalogue(t *testing.T, file string, l *Locale, found map[message][]st
 			return translation.Trs[i]
 		}
 		if m.plural == "" {
-			fmt.Fprintf(&b, "msgstr %q\n", text(0))
+			fmt.Fprintf(&b, "msgstr %s\n", poString(text(0)))
 			continue
 		}
-		fmt.Fprintf(&b, "msgid_plural %q\n", m.plural)
+		fmt.Fprintf(&b, "msgid_plural %s\n", poString(m.plural))
 		for i := range max(2, len(l.forms(m.text, m.plural))) {
-			fmt.Fprintf(&b, "msgstr[%d] %q\n", i, text(i))
+			fmt.Fprintf(&b, "msgstr[%d] %s\n", i, poString(text(i)))
 		}
 	}
 	if err := os.WriteFile(file, b.Bytes(), 0o644); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// poString quotes a text. Unlike Go, gettext has no escapes for characters such as the no-break space.
+func poString(text string) string {
+	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(text) + `"`
 }
