@@ -42,7 +42,8 @@ require (
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3
 	github.com/smallstep/pkcs7 v0.3.0
 	github.com/spf13/cobra v1.10.2
-	github.com/spf13/pflag v1.1.0
+	// Pinned: v1.1.0 adds "[=true|false]" to every switch in the help, and has no setting for that.
+	github.com/spf13/pflag v1.0.10
 	github.com/spiffe/go-spiffe/v2 v2.11.0
 	// The last release for version 2023-10-16 of Stripe's API.
 	github.com/stripe/stripe-go/v76 v76.25.0
