@@ -49,8 +49,8 @@ func sources(t *testing.T) map[message][]string {
 		dir := filepath.Base(filepath.Dir(file))
 		kind := filepath.Ext(file)
 		switch {
-		case strings.Contains(filepath.ToSlash(file), "/dashboard/"):
-			// Skip the dashboard, which is for staff and is not translated.
+		case strings.HasPrefix(filepath.ToSlash(file), "../../office/"):
+			// These texts are for staff: see TestStaffCatalogues.
 		case (dir == "templates" || dir == "mail") && (kind == ".html" || kind == ".txt"):
 			collect.template(read(t, file))
 		case dir == "static" && kind == ".js":

@@ -1,4 +1,4 @@
-// Package locale translates the texts that buyers see, and formats numbers, amounts and times for their language.
+// Package locale translates the texts that buyers and staff see, and formats numbers, amounts and times for their language.
 //
 // Texts are written in English in the code and templates. Each other language has a catalogue of translations in
 // gettext's PO format, which tools such as Poedit or Weblate can edit. A missing translation falls back to English, and
@@ -8,12 +8,14 @@ package locale
 import (
 	"embed"
 	"strings"
+	"sync"
 
 	"github.com/leonelquinteros/gotext"
+	"github.com/leonelquinteros/gotext/plurals"
 	"golang.org/x/text/language"
 )
 
-//go:embed catalogues/*.po
+//go:embed catalogues
 var files embed.FS
 
 // Locale is a language with its formats. Its methods may be called concurrently.
@@ -24,8 +26,12 @@ type Locale struct {
 	decimalSeparator, thousandsSeparator string
 	// currencyLast puts the currency after the amount, as in 49,00 €.
 	currencyLast bool
-	catalogue    *gotext.Po                     // empty for English
+	catalogue    *gotext.Po                     // the shop's; empty for English
 	texts        map[string]*gotext.Translation // the catalogue's entries, keyed by English text
+	pluralRule   plurals.Expression             // nil for English
+
+	forStaff func() *Locale // nil for English, and in the result of ForStaff
+	phrases  *phrases       // set only in the result of ForStaff
 }
 
 // English is the language in which messages are written in the code and templates.
@@ -50,6 +56,10 @@ func init() {
 				panic("locale: " + err.Error())
 			}
 			l.catalogue.Parse(po)
+			if l.pluralRule, err = plurals.Compile(l.pluralSource()); err != nil {
+				panic("locale: " + err.Error())
+			}
+			l.forStaff = sync.OnceValue(l.loadStaffTexts)
 		}
 		l.texts = l.catalogue.GetDomain().GetTranslations()
 		delete(l.texts, "") // a PO file stores its header as the translation of the empty text
@@ -99,10 +109,17 @@ func (l *Locale) Plural(n int64, one, many string) string {
 	if n == 1 {
 		noun = one
 	}
-	if l.texts[one] != nil {
-		noun = l.catalogue.GetN(one, many, int(n))
+	if t := l.texts[one]; t != nil && len(t.Trs) > 1 {
+		noun = t.GetN(l.pluralRule.Eval(uint32(n)))
 	}
 	return l.Count(n) + " " + noun
+}
+
+// pluralSource returns the catalogue's expression that chooses a plural form for n, such as "(n != 1)".
+func (l *Locale) pluralSource() string {
+	header := strings.TrimSpace(l.catalogue.Headers.Get("Plural-Forms"))
+	_, rule, _ := strings.Cut(strings.TrimSuffix(header, ";"), "plural=")
+	return rule
 }
 
 // Message marks a string for extraction into the translation catalogues, so that Text can translate it later. It

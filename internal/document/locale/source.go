@@ -17,10 +17,13 @@ import (
 type translator struct {
 	text   func(english string) string
 	plural func(one, many string) []string // returns all plural forms
+	// forStaff selects the dashboard's rules for the literals in actions: see staffAction.
+	forStaff bool
 }
 
 func (l *Locale) translator() translator {
-	return translator{text: func(english string) string { return l.Text(english) }, plural: l.forms}
+	text := func(english string) string { return l.Text(english) }
+	return translator{text: text, plural: l.forms, forStaff: l.phrases != nil}
 }
 
 // forms returns all plural forms of a noun.
@@ -44,6 +47,7 @@ var (
 	// attribute matches the HTML attributes that are displayed or read out by screen readers.
 	attribute  = regexp.MustCompile(`( (?:aria-label|alt|title|placeholder)=")((?:\{\{.*?\}\}|[^"{])*)"`)
 	pluralCall = regexp.MustCompile(`\bplural [^"]*"([^"]*)" "([^"]*)"`)
+	anyAction  = regexp.MustCompile(`\{\{.*?\}\}`)
 	literal    = regexp.MustCompile(`"[^"]*"`)
 	field      = regexp.MustCompile(`(?:\.|template "|\$)(\w+)`)
 )
@@ -98,7 +102,7 @@ func (t translator) tag(tag string) string {
 		m := attribute.FindStringSubmatch(found)
 		return m[1] + strings.TrimSuffix(t.template(m[2]), "\n") + `"`
 	})
-	return regexp.MustCompile(`\{\{.*?\}\}`).ReplaceAllStringFunc(tag, t.action)
+	return anyAction.ReplaceAllStringFunc(tag, t.action)
 }
 
 // action translates the string literals in a template action. Calls to "plural" are left unchanged, because the right
@@ -108,11 +112,34 @@ func (t translator) action(action string) string {
 		t.plural(m[1], m[2])
 		return action
 	}
+	if t.forStaff {
+		return t.staffAction(action)
+	}
 	return literal.ReplaceAllStringFunc(action, func(found string) string {
 		if !strings.Contains(found, " ") {
 			return found // a single word is an identifier, not a message
 		}
 		return `"` + t.text(found[1:len(found)-1]) + `"`
+	})
+}
+
+// notForReading matches the actions whose string literals are compared or looked up, and comments.
+var notForReading = regexp.MustCompile(`^\{\{-? */\*|[{( ](eq|ne|index|printf) |\.(Get|Has|Format) `)
+
+// staffAction translates the literals of an action that have several words or begin with a capital letter. It passes a
+// formatted date to the template function t.
+func (t translator) staffAction(action string) string {
+	if strings.Contains(action, `.Format "`) && strings.Contains(action, "Jan") && !control.MatchString(action) {
+		return strings.Replace(action, `"}}`, `" | t}}`, 1)
+	}
+	if notForReading.MatchString(action) {
+		return action
+	}
+	return literal.ReplaceAllStringFunc(action, func(found string) string {
+		if english := found[1 : len(found)-1]; isProse(english) {
+			return `"` + t.text(english) + `"`
+		}
+		return found
 	})
 }
 
@@ -166,9 +193,7 @@ func (l *Locale) Script(source string) string {
 	if l == English {
 		return source
 	}
-	_, rule, _ := strings.Cut(strings.TrimSuffix(strings.TrimSpace(l.catalogue.Headers.Get("Plural-Forms")), ";"),
-		"plural=")
-	return strings.Replace(l.translator().script(source), "n !== 1", rule, 1)
+	return strings.Replace(l.translator().script(source), "Number(n !== 1)", "Number("+l.pluralSource()+")", 1)
 }
 
 func (t translator) script(source string) string {

@@ -19,7 +19,9 @@ var methodTexts = map[holdfast.PaymentMethod]string{holdfast.Online: "Online", h
 	holdfast.ByVoucher: "Gift voucher"}
 
 // MethodText returns the label of a payment method.
-func (req *request) MethodText(method holdfast.PaymentMethod) string { return methodTexts[method] }
+func (req *request) MethodText(method holdfast.PaymentMethod) string {
+	return req.translate(methodTexts[method])
+}
 
 var refundStateTexts = map[holdfast.RefundState]string{
 	holdfast.RefundIsDue:     "Manual refund due",
@@ -33,7 +35,9 @@ var refundStateTexts = map[holdfast.RefundState]string{
 }
 
 // RefundState returns the label of a refund's state.
-func (req *request) RefundState(state holdfast.RefundState) string { return refundStateTexts[state] }
+func (req *request) RefundState(state holdfast.RefundState) string {
+	return req.translate(refundStateTexts[state])
+}
 
 // Payouts says in sentences what becomes of each part of a refund in a preview.
 func (req *request) Payouts(all []organizer.Payout) (sentences []string) {

@@ -10,7 +10,6 @@ package dashboard
 import (
 	"context"
 	"errors"
-	"html/template"
 	"log/slog"
 	"net/http"
 
@@ -72,7 +71,6 @@ type Config struct {
 type Dashboard struct {
 	Config
 	mux     *http.ServeMux
-	pages   map[string]*template.Template
 	figures cache.Cache[holdfast.EventID, figuresRead]
 }
 
@@ -101,6 +99,7 @@ func (d *Dashboard) routes() []route {
 	return []route{
 		{"GET /static/{file}", nil, d.static},
 		{"GET /static/shop/{file}", nil, d.shopStatic},
+		{"POST /language", nil, d.chooseLanguage},
 		{"POST /signin", nil, d.emailCode},
 		{"POST /signin/code", nil, d.checkCode},
 		{"GET /signin/{link}", nil, d.checkLink},
@@ -288,7 +287,6 @@ func New(c Config) *Dashboard {
 	d := &Dashboard{
 		Config: c,
 		mux:    http.NewServeMux(),
-		pages:  parsePages(),
 	}
 	for _, r := range d.routes() {
 		d.mux.Handle(r.pattern, d.handler(r))

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"embed"
 	"encoding/json"
-	"html/template"
 	"net/http"
 	"path"
 	"regexp"
@@ -47,14 +46,11 @@ func (req *request) Clock(t time.Time) string {
 	if at.Format(time.DateOnly) == now.Format(time.DateOnly) {
 		return at.Format("15:04")
 	}
-	return at.Format("2 Jan 15:04")
+	return req.translate(at.Format("2 Jan 15:04"))
 }
 
 //go:embed scanner
 var scannerFiles embed.FS
-
-var scannerTemplate = template.Must(
-	template.New("page.html").Funcs(functions).ParseFS(scannerFiles, "scanner/page.html"))
 
 // safari15 matches the User-Agent of Safari 15, and of any browser on iOS 15.
 var safari15 = regexp.MustCompile(` OS 15_\d| Version/15\.`)
@@ -74,9 +70,13 @@ func (d *Dashboard) scannerPage(req *request) error {
 	if err != nil {
 		return err
 	}
+	page, err := parseTemplates(req.Locale(), scannerFiles, "scanner/page.html")
+	if err != nil {
+		return err
+	}
 	req.Data = string(verdicts)
 	var html bytes.Buffer
-	if err := scannerTemplate.Execute(&html, req); err != nil {
+	if err := page.Execute(&html, req); err != nil {
 		return err
 	}
 	h := req.w.Header()
@@ -108,6 +108,8 @@ func (d *Dashboard) scannerFile(req *request) error {
 	h.Set("Content-Type", contentType)
 	if compressed {
 		h.Set("Content-Encoding", "gzip")
+	} else if path.Ext(name) == ".js" {
+		content = []byte(req.Locale().Script(string(content)))
 	}
 	h.Set("Service-Worker-Allowed", Path+"/events/")
 	_, _ = req.w.Write(content)

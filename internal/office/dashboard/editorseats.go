@@ -109,7 +109,7 @@ func (e *editor) reviewOrMistakes(req *request) (planAnswer, error) {
 	}
 	var html strings.Builder
 	req.Data = e
-	err := req.d.pages["planeditor"].ExecuteTemplate(&html, "review", req)
+	err := req.executePart(&html, "planeditor", "review", req)
 	return planAnswer{Review: html.String()}, err
 }
 

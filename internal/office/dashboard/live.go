@@ -158,7 +158,7 @@ func (d *Dashboard) stream(req *request, viewer budget.Party, page overview, che
 		before := page.figures
 		if page.figures, err = d.figuresOf(req); err == nil && page.figures != before {
 			var changed map[string]string
-			if changed, err = d.changedParts(page, sent); err == nil {
+			if changed, err = req.changedParts(page, sent); err == nil {
 				err = send("message", changed)
 			}
 		}
@@ -179,11 +179,11 @@ var deniedStatuses = []int{http.StatusUnauthorized, http.StatusForbidden, http.S
 
 // changedParts renders all overviewParts and returns the HTML of those that have changed. sent holds the HTML that was
 // last sent for each part; changedParts updates it.
-func (d *Dashboard) changedParts(page overview, sent map[string]string) (map[string]string, error) {
+func (req *request) changedParts(page overview, sent map[string]string) (map[string]string, error) {
 	changed := map[string]string{}
 	for _, part := range overviewParts {
 		var html strings.Builder
-		if err := d.pages["overview"].ExecuteTemplate(&html, part, page); err != nil {
+		if err := req.executePart(&html, "overview", part, page); err != nil {
 			return nil, err
 		}
 		if before, known := sent[part]; !known || before != html.String() {

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
@@ -54,12 +53,12 @@ var stateTexts = map[string]string{
 
 // StateText returns the label that the dashboard shows for a value of the API, such as an order's state or a role.
 func (req *request) StateText(state string) string {
-	return cmp.Or(stateTexts[state], eventinfo.Capitalize(strings.ReplaceAll(state, "_", " ")))
+	return req.translate(cmp.Or(stateTexts[state], eventinfo.Capitalize(strings.ReplaceAll(state, "_", " "))))
 }
 
 // Local formats a time in the venue's time zone.
 func (req *request) Local(unixMs int64) string {
-	return locale.English.Time(timezone.In(unixMs, req.Event.Spec.TimeZone.Name))
+	return req.Locale().Time(timezone.In(unixMs, req.Event.Spec.TimeZone.Name))
 }
 
 // order reads the order that the URL names.

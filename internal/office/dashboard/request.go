@@ -70,7 +70,7 @@ func (d *Dashboard) handler(route route) http.HandlerFunc {
 			defer end()
 			r = r.WithContext(ctx)
 		}
-		req := &request{Request: r, d: d, w: w}
+		req := &request{Request: withLanguage(r), d: d, w: w}
 		if err := req.serve(route); err != nil {
 			req.fail(err)
 		}
@@ -186,6 +186,7 @@ func (req *request) redirectTo(address string, n notice) error {
 func (req *request) setNotice(n notice) {
 	// An error may quote long user input, and the notice must fit in a 4 KiB cookie. Its end says what was changed.
 	const textBytesMax = 400
+	n.Text = req.translate(n.Text)
 	if len(n.Text) > textBytesMax {
 		n.Text = strings.ToValidUTF8(n.Text[:textBytesMax/2]+"…"+n.Text[len(n.Text)-textBytesMax/2:], "")
 	}
@@ -219,7 +220,7 @@ func (req *request) fail(err error) {
 	if e.Status == http.StatusUnauthorized {
 		err = req.signInPage(e.Status, signInForm{})
 	} else {
-		err = req.renderStatus(e.Status, "error", sentence(e))
+		err = req.renderStatus(e.Status, "error", req.translate(sentence(e)))
 	}
 	if err != nil {
 		http.Error(req.w, sentence(req.explain(err)), http.StatusInternalServerError)

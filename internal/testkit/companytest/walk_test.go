@@ -268,6 +268,8 @@ func (w *walker) kindOf(a *action) string {
 	switch {
 	case strings.Contains(route, "/signin"): // a walker does not read email
 		return ""
+	case route == "POST "+dashboard.Path+"/language": // the checks below read English
+		return ""
 	case order != nil && !slices.Contains(sampleOrders(w.site, e), order):
 		return ""
 	case isStaff && !strings.HasPrefix(a.to.Path, dashboard.Path+"/"): // visitors see the same
