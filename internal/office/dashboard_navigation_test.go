@@ -20,29 +20,80 @@ func (p page) matches(expression, want string) {
 	}
 }
 
+// part returns the page with only the first group of an expression as its text.
+func (p page) part(expression string) page {
+	p.Helper()
+	p.text = p.find(expression)
+	return p
+}
+
+const (
+	sidebarPart     = `(?s)<nav class="sidebar"(.*?)</nav>`
+	breadcrumbsPart = `(?s)<nav class="breadcrumbs"(.*?)</nav>`
+	linkText        = `>([^<]+)</a>`
+	currentLinkText = `aria-current="page">(?:<svg.*?</svg>)?([^<]+)`
+)
+
 func TestAnEventsPagesAreArrangedByTask(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	for role, want := range map[holdfast.UserRole]string{
-		holdfast.RoleOwner:   "Overview | Box office | Orders | Check-in | Reports | Manage",
-		holdfast.RoleCheckIn: "Check-in | Reports",
+		holdfast.RoleOwner: "Overview | Box office | Orders | Check-in | Guest list | Turnstiles | Reports | Sale controls | " +
+			"Postpone or cancel | Edit event",
+		holdfast.RoleCheckIn: "Check-in | Guest list | Reports",
 	} {
-		p := s.as(role).get(gala+"/door").want(200, ">Guest list</a>")
-		p.text = p.find(`(?s)<nav aria-label="Event">(.*?)</nav>`)
-		p.matches(`>([^<]+)</a>`, want)
+		s.as(role).get(gala+"/door").part(`(?s)<div class="of-event">(.*?)</div>`).matches(linkText, want)
 	}
 	owner := s.as(holdfast.RoleOwner)
-	for path, want := range map[string]string{
-		"":                   "Overview | Sales",
-		"/sell":              "Box office | Box office",
-		"/sell/cash-report":  "Reports | Cash report",
-		"/reports/statement": "Reports | Settlement statement",
-		"/edit/prices":       "Manage | Edit event | Prices",
+	for path, want := range map[string]struct{ above, current string }{
+		gala:                             {"Events", "Overview"},
+		gala + "/sell":                   {"Events | Winter Gala", "Box office"},
+		gala + "/sell/cash-report":       {"Events | Winter Gala | Reports", "Cash report"},
+		gala + "/edit":                   {"Events | Winter Gala | Edit event", "Details"},
+		gala + "/edit/plan":              {"Events | Winter Gala | Edit event", "Seating plan"},
+		"/dashboard/new":                 {"Events", "Events"},
+		"/dashboard/organization/venues": {"Settings", "Venues"},
+
+		gala + "/orders/" + s.sell(0).String(): {"Events | Winter Gala | Orders", "Orders"},
 	} {
-		owner.get(gala+path).matches(`aria-current="\w+">([^<]+)`, want)
+		p := owner.get(path)
+		p.part(breadcrumbsPart).matches(linkText, want.above)
+		p.part(sidebarPart).matches(currentLinkText, want.current)
 	}
-	owner.get(gala+"/guests").want(200, "<title>Guest list · Winter Gala")
+	owner.get(gala+"/guests").want(200, "<title>Guest list · Winter Gala", "<h1>Guest list</h1>")
 	owner.get("/dashboard/organization/venues").want(200, "<title>Venues · ")
+}
+
+func TestAShowsPagesAreUnderItsTitleAndADatesOneLevelBelow(t *testing.T) {
+	b := newTour(t)
+	const date = "Wed 13 Mar 2041, 19:30"
+	for path, above := range map[string]string{
+		"/dates":       "Events",
+		"/edit/prices": "Events | Winter Gala | Edit show",
+		"":             "Events | Winter Gala",
+		"/holds":       "Events | Winter Gala | " + date,
+		"/edit/date":   "Events | Winter Gala | " + date,
+		"/guests":      "Events | Winter Gala | " + date + " | Check-in",
+	} {
+		b.get(atBarn+path).part(breadcrumbsPart).matches(linkText, above)
+	}
+	const subject = `(?s)<p class="subject">(.*?)</p>`
+	b.get(atBarn+"/edit/prices").part(subject).want(200, "Winter Gala").lacks("March", "Barn")
+	b.get(atBarn+"/holds").part(subject).want(200, "13 March 2041", "Barn")
+}
+
+func TestNoTwoLinksOfTheSidebarHaveOneName(t *testing.T) {
+	b := newTour(t)
+	for _, path := range []string{gala, gala + "/sell", gala + "/orders", gala + "/reports", gala + "/edit", "/dashboard/bank",
+		"/dashboard/organization"} {
+		seen := map[string]bool{}
+		for _, link := range regexp.MustCompile(linkText).FindAllStringSubmatch(b.get(path).part(sidebarPart).text, -1) {
+			if seen[link[1]] {
+				t.Errorf("%s has two links called %q", path, link[1])
+			}
+			seen[link[1]] = true
+		}
+	}
 }
 
 func TestTheEditorNumbersItsStepsAndFoldsWhatIsNotInUse(t *testing.T) {

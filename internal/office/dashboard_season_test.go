@@ -32,7 +32,7 @@ func TestADateGetsItsOwnTitleTextAndImage(t *testing.T) {
 	b.get(gala+"/dates").want(200, "Derby · ")
 
 	b.form(atBarn+"/edit/details").send("title", "Another show").confirm()
-	b.get(atBarn).want(200, "<h1>Derby</h1><p>Another show</p>")
+	b.get(atBarn).want(200, "<h1>Derby</h1>", `<p class="menu-title">Another show</p>`)
 	b.form(atBarn+"/edit/date").send(date+"title", "", date+"description", "", date+"image.remove", "on").confirm()
 	b.wantOfDates("texts after emptying them", texts, "[//160 //160 //160]")
 }

@@ -40,11 +40,6 @@ func (req *request) BankOrganizations() (names []string) {
 	return names
 }
 
-// BankTabs returns the pages about the bank.
-func (req *request) BankTabs() []tab {
-	return []tab{{Text: "Open entries", Path: bankPath}, {Text: "Import a statement", Path: bankImportPath}, {Text: "Refunds", Path: bankRefundsPath}}
-}
-
 // ofBank makes a handler act for the organization that the URL or the form names.
 func ofBank(handler func(*request, organizer.Caller) error) func(*request) error {
 	return func(req *request) error {

@@ -3,18 +3,14 @@ package dashboard
 // This file has the page with all dates of a show.
 
 import (
-	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
-	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/process/parallel"
@@ -76,42 +72,9 @@ func (req *request) SeatsOfShow() (sum showSeats) {
 	return sum
 }
 
-// dateLink leads to the requested page on another date of the show.
-type dateLink struct {
-	URL, Text string
-	IsCurrent bool
-}
-
 // showFilter selects the dates of the event's show.
 func (req *request) showFilter() holdfast.EventFilter {
 	return holdfast.EventFilter{Organization: req.Event.Spec.Organization, Show: req.Event.Spec.ShowName()}
-}
-
-// DateLinks returns the date switcher of a show. A page about one order leads to the other dates' lists of orders.
-func (req *request) DateLinks() (links []dateLink) {
-	if req.User.Email == "" || !req.IsShow() {
-		return nil
-	}
-	page := req.Subtab().Path
-	if rest := strings.TrimPrefix(req.URL.Path, "/events/"+req.PathValue("event")); isBelow(rest, "/edit") && rest != "/edit/delete" {
-		page = rest
-	}
-	dates, _ := pagedata.DateSummaries.Call(req.Context(), req.caller(), req.showFilter()) // the page works without them
-	for _, date := range dates {
-		text := date.Name
-		if date.StartsMs != 0 {
-			text = eventinfo.ShortStart(timezone.In(date.StartsMs, date.TimeZone), date.DayOnly, "Mon 2 Jan 2006")
-		}
-		if date.IsSeason {
-			text = "Season"
-		}
-		if date.ShowTitle != "" {
-			text = date.Title + " · " + text
-		}
-		links = append(links, dateLink{URL: Path + "/events/" + url.PathEscape(date.Name) + page,
-			Text: strings.TrimSuffix(text+" · "+date.Venue, " · "), IsCurrent: date.ID == req.Event.ID})
-	}
-	return links
 }
 
 func (d *Dashboard) datesPage(req *request) error {

@@ -50,42 +50,6 @@ type editor struct {
 	version   uint32           // of the event or show that the form was filled from
 }
 
-// stepLink is one entry of the editor's navigation.
-type stepLink struct {
-	Path, Title string
-	Current     bool
-	Number      int // 0 for a tool, which is not a step towards publishing
-}
-
-// Steps returns the pages of the editor.
-func (req *request) Steps() (links []stepLink) {
-	for i, step := range eventform.Steps {
-		links = append(links, stepLink{Path: step.Path, Title: step.Title, Number: i + 1})
-	}
-	last := stepLink{Path: "publish", Title: "Readiness checks", Number: len(links) + 1}
-	if req.IsDraft() {
-		last.Title = "Publish"
-	}
-	links = append(links, last)
-	if req.IsShow() {
-		links = append(links, stepLink{Path: eventform.Seasons.Path, Title: eventform.Seasons.Title})
-	}
-	links = append(
-		links,
-		stepLink{Path: eventform.Website.Path, Title: eventform.Website.Title},
-		stepLink{Path: "copy", Title: "Repeat or copy"},
-		stepLink{Path: "file", Title: "Event file"},
-	)
-	for i, link := range links {
-		links[i].Current = req.URL.Path == "/events/"+req.Event.Name+"/edit/"+link.Path ||
-			link.Path == cmp.Or(req.PathValue("step"), req.firstStep().Path) &&
-				req.Pattern == "GET /events/{event}/edit" ||
-			link.Path == eventform.Dates.Path && req.PathValue("step") == eventform.OneDate.Path ||
-			link.Path == eventform.SeatingPlan.Path && slices.Contains([]string{eventform.ReplaceSeatingPlan.Path, eventform.Seats.Path}, req.PathValue("step"))
-	}
-	return links
-}
-
 // firstStep returns the page with which the editor opens.
 func (req *request) firstStep() *eventform.Step {
 	if req.Event.Spec.IsSeason() {

@@ -77,7 +77,7 @@ func (d *Dashboard) openLink(req *request) (page overview, err error) {
 	if err != nil {
 		return page, err
 	}
-	req.User = holdfast.User{} // nobody is signed in, so the page has no tabs
+	req.User = holdfast.User{} // nobody is signed in, so the page has no sidebar
 	return overview{Money: l.Revenue}, nil
 }
 

@@ -1,93 +1,223 @@
 package dashboard
 
-// This file arranges an event's pages by task, and names each page for the browser's title.
+// This file arranges the dashboard's pages in one tree. The frame (frame.go) draws the sidebar, the breadcrumbs and the
+// heading from it.
 
 import (
+	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 )
 
-// tab is one link in a navigation bar.
-type tab struct {
-	Text, Path string // for an event, Path is relative to request.Base
-	roles      roles
-}
-
-// tabGroup is one of an event's main tabs. It leads to its first page, and shows its pages as subtabs.
-type tabGroup struct {
+// menuItem is a link of the sidebar. The items below it are shown while the user is on one of its pages.
+type menuItem struct {
 	Text  string
-	Pages []tab
+	Icon  icon
+	Step  int // its number among the steps towards publishing a draft, or 0
+	Below []menuItem
+
+	IsCurrent bool // it is the requested page, or the nearest one above that
+	IsOpen    bool // it or an item below it is current
+
+	path  string // relative to Path; in the tables of an event's pages, relative to request.Base
+	query string
+	roles roles // that may open a page of an event
 }
 
-var eventTabs = []tabGroup{
-	{"Overview", []tab{
-		{"Sales", "", figureReaders},
-		{"Holds", "/holds", figureReaders},
-		{"Ballot", "/ballot", organizer.GetBallotDemand.Row.Roles},
-	}},
-	{"Box office", []tab{
-		{"Box office", "/sell", seatManagers},
-		{"Payment links", paymentLinksPath, seatManagers},
-		{"Bank transfers", bankTransfersPath, seatManagers},
-	}},
-	{"Orders", []tab{
-		{"All orders", "/orders", orderReaders},
-		{"Email ticket holders", "/write", orderReaders},
-		{"Import", "/import", owners},
-		{"Renewal", renewalPath, orderReaders},
-		{"Waitlist", "/waitlist", organizer.Reviewers},
-		{"Fraud review", "/review", organizer.Reviewers},
-	}},
-	{"Check-in", []tab{
-		{"Attendance", "/door", allStaff},
-		{"Guest list", "/guests", guestReaders},
-		{"Turnstiles", "/turnstiles", owners},
-	}},
-	{"Reports", []tab{
-		{"Sales and exports", "/reports", allStaff},
-		{"Settlement statement", "/reports/statement", figureReaders},
-		{"Season report", seasonReportPath, figureReaders},
-		{"Cash report", "/sell/cash-report", organizer.CashReportReaders},
-		{"All dates", "/dates", figureReaders},
-	}},
-	{"Manage", []tab{
-		{"Edit event", "/edit", owners},
-		{"Sale controls", "/controls", seatManagers},
-		{"Postpone or cancel", "/date", owners},
-		{"Rehearsals (load tests)", "/rehearsals", figureReaders},
-	}},
+// URL returns where the item leads.
+func (item menuItem) URL() string {
+	return (&url.URL{Path: Path + item.path, RawQuery: item.query}).String()
 }
 
-// Has reports whether a page is under this tab.
-func (g tabGroup) Has(page tab) bool {
-	return slices.ContainsFunc(g.Pages, func(t tab) bool { return t.Text == page.Text })
+const (
+	datesPath   = "/dates"
+	editPath    = "/edit"
+	oneDatePath = "/edit/date"
+)
+
+// datePages are about one date, or about an event that has only one.
+var datePages = []menuItem{
+	{Text: "Overview", Icon: iconChart, path: "", roles: figureReaders, Below: []menuItem{
+		{Text: "Holds", path: "/holds", roles: figureReaders},
+		{Text: "Ballot", path: "/ballot", roles: organizer.GetBallotDemand.Row.Roles},
+	}},
+	{Text: "Box office", Icon: iconTicket, path: "/sell", roles: seatManagers, Below: []menuItem{
+		{Text: "Payment links", path: paymentLinksPath, roles: seatManagers},
+		{Text: "Bank transfers", path: bankTransfersPath, roles: seatManagers},
+	}},
+	{Text: "Orders", Icon: iconReceipt, path: "/orders", roles: orderReaders, Below: []menuItem{
+		{Text: "Email ticket holders", path: "/write", roles: orderReaders},
+		{Text: "Waitlist", path: "/waitlist", roles: organizer.Reviewers},
+		{Text: "Fraud review", path: "/review", roles: organizer.Reviewers},
+		{Text: "Renewal", path: renewalPath, roles: orderReaders},
+		{Text: "Import", path: "/import", roles: owners},
+	}},
+	{Text: "Check-in", Icon: iconScan, path: "/door", roles: allStaff, Below: []menuItem{
+		{Text: "Guest list", path: "/guests", roles: guestReaders},
+		{Text: "Turnstiles", path: "/turnstiles", roles: owners},
+	}},
+	{Text: "Reports", Icon: iconDocument, path: "/reports", roles: allStaff, Below: []menuItem{
+		{Text: "Settlement statement", path: "/reports/statement", roles: figureReaders},
+		{Text: "Cash report", path: "/sell/cash-report", roles: organizer.CashReportReaders},
+	}},
+	{Text: "Sale controls", Icon: iconSliders, path: "/controls", roles: seatManagers, Below: []menuItem{
+		{Text: "Rehearsals (load tests)", path: "/rehearsals", roles: figureReaders},
+	}},
+	{Text: "Postpone or cancel", Icon: iconClock, path: "/date", roles: owners},
 }
 
-// Tabs returns the event's tabs, with the pages that the signed-in user may open.
-func (req *request) Tabs() (groups []tabGroup) {
-	for _, group := range eventTabs {
-		group.Pages = slices.DeleteFunc(slices.Clone(group.Pages), func(t tab) bool {
-			return !req.hasRole(t.roles) || !req.eventHas(t)
-		})
-		if len(group.Pages) > 0 {
-			groups = append(groups, group)
+// showPages are about all dates of a show. Their URLs name any of its dates.
+var showPages = []menuItem{
+	{Text: "All dates", Icon: iconCalendar, path: datesPath, roles: figureReaders},
+	{Text: "Season report", Icon: iconDocument, path: seasonReportPath, roles: figureReaders},
+}
+
+var settingsPages = []menuItem{
+	{Text: "Branding", path: "/organization"},
+	{Text: "Event defaults", path: "/organization/defaults"},
+	{Text: "Venues", path: venuesPath},
+	{Text: "Translations", path: "/organization/translations"},
+	{Text: "Payments", path: "/organization/payments"},
+	{Text: "Mailing list", path: "/organization/mailing-list"},
+	{Text: "Team", path: "/organization/people"},
+	{Text: "API keys", path: "/api-keys"},
+	{Text: "Webhooks", path: "/organization/webhooks"},
+}
+
+var bankPages = []menuItem{
+	{Text: "Import a statement", path: bankImportPath},
+	{Text: "Refunds", path: bankRefundsPath},
+}
+
+func startMenu() []menuItem {
+	return []menuItem{{Text: "Home", Icon: iconHome, path: "/"}, {Text: "Events", Icon: iconGrid, path: "/events"}}
+}
+
+// organizationMenu returns the pages that span all events.
+func (req *request) organizationMenu() (items []menuItem) {
+	if req.ReadsOrders() {
+		items = append(items,
+			menuItem{Text: "All orders", Icon: iconInbox, path: "/orders"},
+			menuItem{Text: "Gift vouchers", Icon: iconGift, path: vouchersPath})
+	}
+	if len(req.BankOrganizations()) > 0 {
+		items = append(items, menuItem{Text: "Bank", Icon: iconBank, path: bankPath, Below: req.withOrganization(bankPages)})
+	}
+	if len(req.LedgerOrganizations()) > 0 {
+		items = append(items, menuItem{Text: "Ledger", Icon: iconBook, path: "/ledger"})
+	}
+	if len(req.Owned()) > 0 {
+		items = append(items,
+			menuItem{Text: "Settings", Icon: iconGear, path: "/organization", Below: req.withOrganization(settingsPages)})
+	}
+	if req.ReadsEmail() {
+		items = append(items, menuItem{Text: "Test inbox", Icon: iconEnvelope, path: "/email"})
+	}
+	return items
+}
+
+// withOrganization returns links that stay with the organization of the requested page.
+func (req *request) withOrganization(pages []menuItem) []menuItem {
+	items := slices.Clone(pages)
+	for i := range items {
+		items[i].query = url.Values{"organization": {req.User.Organization}}.Encode()
+	}
+	return items
+}
+
+// showMenu returns the pages of the event's show. season is the one that has the show's renewal, or nil.
+func (req *request) showMenu(season *holdfast.EventSummary) []menuItem {
+	items := req.eventItems(showPages)
+	if season != nil && req.MayReadOrders() {
+		items = append(items, menuItem{Text: "Renewal", Icon: iconRepeat, path: "/events/" + season.Name + renewalPath})
+	}
+	return append(items, req.eventItems([]menuItem{req.editorItem("Edit show")})...)
+}
+
+// dateMenu returns the pages of the event itself. season is as for showMenu.
+func (req *request) dateMenu(season *holdfast.EventSummary) []menuItem {
+	pages := slices.Clone(datePages)
+	switch {
+	case !req.IsShow():
+		pages = append(pages, req.editorItem("Edit event"))
+	case !req.Event.Spec.IsSeason():
+		pages = append(pages, menuItem{Text: "Edit this date", Icon: iconPencil, path: oneDatePath, roles: owners})
+	}
+	items := req.eventItems(pages)
+	if season == nil {
+		return items
+	}
+	// The renewal is among the show's pages. What a single game has in its place is the first right to that game.
+	isRenewal := func(item menuItem) bool { return item.path == req.eventPath()+renewalPath }
+	for i := range items {
+		at := slices.IndexFunc(items[i].Below, isRenewal)
+		if at >= 0 && season.ID == req.Event.ID {
+			items[i].Below = slices.Delete(items[i].Below, at, at+1)
+		} else if at >= 0 {
+			items[i].Below[at].Text = "First rights"
 		}
 	}
-	return groups
+	return items
 }
 
-func (req *request) eventHas(page tab) bool {
-	if req.Event.Spec.Vouchers.Enabled {
-		return slices.Contains(voucherShopTabs, page.Path)
+// editorItem returns the editor with its steps, and then its tools.
+func (req *request) editorItem(text string) menuItem {
+	editor := menuItem{Text: text, Icon: iconPencil, path: editPath, roles: owners}
+	add := func(text, step string) {
+		editor.Below = append(editor.Below, menuItem{Text: text, path: editPath + "/" + step, roles: owners})
 	}
-	switch page.Path {
+	for _, step := range eventform.Steps {
+		add(step.Title, step.Path)
+	}
+	if req.IsDraft() {
+		add("Publish", "publish")
+		for i := range editor.Below {
+			editor.Below[i].Step = i + 1
+		}
+	} else {
+		add("Readiness checks", "publish")
+	}
+	if req.IsShow() {
+		add(eventform.Seasons.Title, eventform.Seasons.Path)
+	}
+	add(eventform.Website.Title, eventform.Website.Path)
+	add("Repeat or copy", "copy")
+	add("Event file", "file")
+	return editor
+}
+
+// eventItems returns those of an event's pages that it has, and that the user may open. If a page is left out, the ones
+// below it take its place.
+func (req *request) eventItems(pages []menuItem) (items []menuItem) {
+	for _, page := range pages {
+		page.Below = req.eventItems(page.Below)
+		if req.hasRole(page.roles) && req.eventHas(page.path) {
+			page.path = req.eventPath() + page.path
+			items = append(items, page)
+			continue
+		}
+		for _, below := range page.Below {
+			below.Icon = page.Icon
+			items = append(items, below)
+		}
+	}
+	return items
+}
+
+// eventPath is Base relative to Path, and not escaped.
+func (req *request) eventPath() string { return "/events/" + req.Event.Name }
+
+func (req *request) eventHas(path string) bool {
+	if req.Event.Spec.Vouchers.Enabled {
+		return slices.Contains(voucherShopPages, path) || isBelow(path, editPath)
+	}
+	switch path {
 	case "/door": // a season has no door of its own
 		return !req.Event.Spec.IsSeason()
-	case "/dates", seasonReportPath:
-		return req.IsShow()
 	case "/ballot":
 		return req.BallotPhases() != nil
 	case "/review":
@@ -99,54 +229,23 @@ func (req *request) eventHas(page tab) bool {
 // Home returns the path of the event's first page that the user's role may open, or of the editor for a draft.
 func (req *request) Home() string {
 	if req.IsOwner() && req.IsDraft() {
-		return req.Base() + "/edit"
+		return req.Base() + editPath
 	}
-	tabs := req.Tabs()
-	if len(tabs) == 0 { // door staff in a voucher shop
+	return req.firstDatePage()
+}
+
+func (req *request) firstDatePage() string {
+	items := req.eventItems(datePages)
+	if len(items) == 0 { // door staff in a voucher shop
 		return Path + "/"
 	}
-	return req.Base() + tabs[0].Pages[0].Path
+	return items[0].URL()
 }
 
-// Subtab returns the event's subtab whose path is the longest prefix of the request's.
-func (req *request) Subtab() (found tab) {
-	rest := strings.TrimPrefix(req.URL.Path, "/events/"+req.PathValue("event"))
-	for _, group := range eventTabs {
-		for _, page := range group.Pages {
-			if isBelow(rest, page.Path) && len(page.Path) >= len(found.Path) {
-				found = page
-			}
-		}
+// ShowHome is Home for the event's show.
+func (req *request) ShowHome() string {
+	if req.IsShow() && req.MayReadFigures() {
+		return req.Base() + datesPath
 	}
-	return found
-}
-
-func isBelow(path, parent string) bool { return strings.HasPrefix(path+"/", parent+"/") }
-
-// topPages belong neither to an event nor to the settings.
-var topPages = []tab{
-	{Text: "Home", Path: "/"},
-	{Text: "Events", Path: "/events"},
-	{Text: "New event", Path: "/new"},
-	{Text: "Orders", Path: "/orders"},
-	{Text: "Bank", Path: bankPath},
-	{Text: "Vouchers", Path: vouchersPath},
-	{Text: "Ledger", Path: "/ledger"},
-	{Text: "Test inbox", Path: "/email"},
-}
-
-// PageName returns what the navigation calls the requested page, or "" if the visitor is not signed in.
-func (req *request) PageName() (name string) {
-	if req.User.Email == "" {
-		return ""
-	}
-	if req.Event != nil {
-		return req.Subtab().Text
-	}
-	for _, page := range slices.Concat(topPages, settingsTabs) {
-		if isBelow(req.URL.Path, page.Path) {
-			name = page.Text
-		}
-	}
-	return name
+	return req.Home()
 }

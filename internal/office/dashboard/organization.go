@@ -13,19 +13,6 @@ import (
 // This file has what the pages of an organization's settings share. Each page is one handler for GET and POST: a form with
 // mistakes is shown again as it was sent.
 
-// settingsTabs have paths relative to Path.
-var settingsTabs = []tab{
-	{Text: "Branding", Path: "/organization"},
-	{Text: "Event defaults", Path: "/organization/defaults"},
-	{Text: "Venues", Path: venuesPath},
-	{Text: "Translations", Path: "/organization/translations"},
-	{Text: "Payments", Path: "/organization/payments"},
-	{Text: "Mailing list", Path: "/organization/mailing-list"},
-	{Text: "Team", Path: "/organization/people"},
-	{Text: "API keys", Path: "/api-keys"},
-	{Text: "Webhooks", Path: "/organization/webhooks"},
-}
-
 // ofOrganization makes a handler act for the organization that the URL or the form names. The default is the first
 // that the person owns.
 func ofOrganization(handler func(*request) error) func(*request) error {
@@ -50,9 +37,6 @@ func (req *request) Owned() (names []string) {
 	}
 	return names
 }
-
-// SettingsTabs returns the pages of an organization's settings.
-func (req *request) SettingsTabs() []tab { return settingsTabs }
 
 // Settings returns the URL of a page of the organization's settings. query has names and values.
 func (req *request) Settings(path string, query ...string) string {

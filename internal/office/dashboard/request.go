@@ -36,6 +36,7 @@ type request struct {
 	Dates      []*request // one for each date of the event's show, after loadDates
 
 	d        *Dashboard
+	frame    *frame // see Frame
 	w        http.ResponseWriter
 	session  string          // session token, from the cookie
 	users    []holdfast.User // one record for each organization that the person works for

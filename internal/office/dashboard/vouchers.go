@@ -138,5 +138,5 @@ func changeVoucher(req *request, id holdfast.OrderID) (string, error) {
 	return "The old code no longer works. The buyer gets the new one by email, if they gave an address.", call(req, organizer.ChangeVoucher, in)
 }
 
-// voucherShopTabs has the paths of the event's tabs that a voucher shop has. Its overview leads to the page of vouchers.
-var voucherShopTabs = []string{"", "/sell", paymentLinksPath, bankTransfersPath, "/orders", "/sell/cash-report", "/edit", "/controls"}
+// voucherShopPages has the paths of the event's tabs that a voucher shop has. Its overview leads to the page of vouchers.
+var voucherShopPages = []string{"", "/sell", paymentLinksPath, bankTransfersPath, "/orders", "/sell/cash-report", "/edit", "/controls"}

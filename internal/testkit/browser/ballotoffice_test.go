@@ -26,7 +26,7 @@ func TestServeABallotFromTheEditor(t *testing.T) {
 	o.fill("title", "Last Night", "starts", day(90), "venue.time_zone", "Europe/London", "venue.name", "City Theatre")
 	o.press("#continue", "The draft is created")
 
-	o.press(`.steps a[href$="/phases"]`, "Add a phase")
+	o.press(`#menu a[href$="/edit/phases"]`, "Add a phase")
 	o.press(`[name=add]`, "Who may buy")
 	o.until("the ballot's fields are hidden", "!"+shows("Entries close"))
 	o.click(named("phases[#1].ballot"))
@@ -38,10 +38,10 @@ func TestServeABallotFromTheEditor(t *testing.T) {
 	o.press(".save [name=stay]", "The draw, then winners pay")
 	o.look("ballot-phases")
 
-	o.press(`.steps a[href$="/publish"]`, "ends before the winners' payment deadline")
+	o.press(`#menu a[href$="/edit/publish"]`, "ends before the winners' payment deadline")
 	o.look("ballot-publish")
 	o.press("#publish", "Follow its ballot")
-	o.press(".event nav a", "Tickets sold")
-	o.press(`.subtabs a[href$="/ballot"]`, "People can enter until")
+	o.press(".of-event .menu a", "Tickets sold")
+	o.press(`#menu a[href$="/ballot"]`, "People can enter until")
 	o.look("ballot-open")
 }

@@ -44,7 +44,7 @@ func TestAnOrganizersWeek(t *testing.T) {
 	o.look("week-copy")
 	o.fill("weeks", "3")
 	o.press("#repeat button", "Dates added: 3")
-	o.press(`header a[href="/dashboard/events"]`, "4 dates")
+	o.press(`#menu a[href="/dashboard/events"]`, "4 dates")
 	o.look("week-events")
 
 	o.fill("search", "winter tale")
@@ -83,8 +83,8 @@ func TestAnOwnerCancelsAGroup(t *testing.T) {
 	o := &organizerTab{tab: visit(t, site.URL, desktop)}
 	o.open(strings.TrimPrefix(site.SignInLink(s.Organizations[0].Staff(holdfast.RoleOwner)), site.URL))
 	o.open("/dashboard/events/" + s.Everything.Name)
-	o.press(`.event nav a[href$="/orders"]`, "Find an order")
-	o.press(`.subtabs a[href$="/review"]`, "Possible touts")
+	o.press(`.of-event a[href$="/orders"]`, "Find an order")
+	o.press(`#menu a[href$="/review"]`, "Possible touts")
 	o.look("review")
 	o.press("#groups a", "Ban, cancel and refund")
 	o.fill("appeal", "Write to help@example.org.")

@@ -30,9 +30,11 @@ func (o *organizerTab) click(selector string) {
 	o.do("click "+selector, click(selector))
 }
 
-// unfold opens the folded card that has an element, if there is one.
+// unfold opens the folded card that has an element, if there is one, or the menu of a phone.
 func (v *tab) unfold(selector string) {
 	v.t.Helper()
+	v.eval("open the menu for "+selector, fmt.Sprintf(
+		`void (document.querySelector(%q)?.closest("#menu")?.offsetWidth === 0 && document.querySelector(".open-menu").click())`, selector))
 	v.eval("unfold "+selector, fmt.Sprintf(
 		`void document.querySelector(%q)?.closest("details.card:not([open])")?.querySelector("summary").click()`, selector))
 }
@@ -211,12 +213,12 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.press(`section [name=button]`, "Your 200 new codes")
 	code := strings.Fields(eval[string](o.tab, `document.querySelector('#new-codes').value`))[7]
 	o.look("6-codes")
-	o.press(`.steps a[href$="/publish"]`, "Publish 3 dates")
+	o.press(`#menu a[href$="/edit/publish"]`, "Publish 3 dates")
 	o.untilText("the general sale has a waiting room", ".timeline", "Waiting room")
 	o.look("7-publish")
 	forDocs("editor-publish.png", "body")
 	preview := o.anotherTab()
-	preview.open(eval[string](o.tab, `document.querySelector('.steps p a').pathname`))
+	preview.open(eval[string](o.tab, `document.querySelector('.subject a').pathname`))
 	preview.until("the image", `document.querySelector('img.image').naturalWidth`)
 	preview.check("editor-8-preview")
 	preview.open("/")
@@ -225,7 +227,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	t.Logf("from the list of events to the published show: %d clicks and %d fields", o.clicks, o.fields)
 	shop := eval[string](o.tab, `document.querySelector('#shop').pathname`)
 
-	o.press(`header a[href$="/organization"]`, "Legal links")
+	o.press(`#menu a[href$="/organization"]`, "Legal links")
 	logo := filepath.Join(t.TempDir(), "logo.svg")
 	must(t, os.WriteFile(logo, []byte(logoSVG), 0o600))
 	o.fields++
@@ -293,12 +295,11 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.look("order-refund")
 	o.press("#confirm-refund button", "History")
 	o.look("order-history")
-	o.click(".switcher summary")
-	o.press(`header a[href$="/dates"]`, "Total, excluding cancelled dates")
+	o.press(`#menu a[href$="/dates"]`, "Total, excluding cancelled dates")
 	o.look("all-dates")
-	o.press(`header a[href$="/ledger"]`, "not for the books")
+	o.press(`#menu a[href$="/ledger"]`, "not for the books")
 	o.look("ledger")
-	o.press(`header a[href="/dashboard/orders"]`, "Latest orders")
+	o.press(`#menu a[href="/dashboard/orders"]`, "Latest orders")
 	o.fill("query", "ADA")
 	o.press("#search button", "Ada Lovelace")
 	o.look("search")
@@ -306,12 +307,12 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.open("/dashboard/events/the-lighthouse-keeper/edit/phases")
 	o.look("9-phases")
 	forDocs("editor-phases.png", "body")
-	o.press(`.steps a[href$="/details"]`, "About the event")
+	o.press(`#menu a[href$="/edit/details"]`, "About the event")
 	o.fill("venue.name", "Town Hall")
 	o.press("#continue", "Every buyer gets an email")
 	o.look("10-review")
 	o.press("[name=confirm]", "Saved")
-	o.press(`.steps a[href$="/website"]`, "Sell on your own website")
+	o.press(`#menu a[href$="/edit/website"]`, "Sell on your own website")
 	o.fill("embed", "www.city-theatre.example")
 	o.press("#continue", "What this changes")
 	o.press("[name=confirm]", "Paste this into your page")
@@ -328,7 +329,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 		o.fill("title", "Arena")
 		o.click(`[value=arena]`)
 		o.press("#continue", "The draft is created")
-		o.press(`.steps a[href$="/seating"]`, "capacity")
+		o.press(`#menu a[href$="/edit/seating"]`, "capacity")
 		o.look("12-arena")
 	}
 

@@ -63,11 +63,11 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	o.press("#continue", "capacity")
 	o.press("#continue", "Price types")
 	o.look("festival-prices")
-	o.press(`.steps a[href$="/checkout"]`, "Entrances")
+	o.press(`#menu a[href$="/edit/checkout"]`, "Entrances")
 	o.look("festival-entrances")
 	o.formForDocs("editor-entrances.png", "entrances[")
 	o.formForDocs("editor-transfers.png", "transfers.")
-	o.press(`.steps a[href$="/publish"]`, "Publish")
+	o.press(`#menu a[href$="/edit/publish"]`, "Publish")
 	o.press("[name=open]", "published and on sale")
 
 	guest := visit(t, s.URL, phone)

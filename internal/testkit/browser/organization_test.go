@@ -33,7 +33,7 @@ func TestServeAnOrganizationWithItsOwnLook(t *testing.T) {
 	o.press("main button", "Create an event")
 	o.press(`[action$="/example"] button`, "Lighthouse")
 
-	o.press(`header a[href$="/organization"]`, "Legal links")
+	o.press(`#menu a[href$="/organization"]`, "Legal links")
 	logo := filepath.Join(t.TempDir(), "logo.svg")
 	must(t, os.WriteFile(logo, []byte(logoSVG), 0o600))
 	o.do("choose a logo", chromedp.SetUploadFiles(chromedp.CSS(named("logo")), []string{logo}))

@@ -206,7 +206,7 @@ func (p planTab) finish(s *webtest.LiveShop, name, capacity string, actionsMax i
 	p.open("/dashboard/new")
 	p.fill("title", "Moonlight", "starts", time.Now().AddDate(0, 0, 30).Format("2006-01-02T15:04"), "venue.pick", name+"/Standard")
 	p.press("#continue", "The draft is created")
-	p.press(`.steps a[href$="/publish"]`, "Publish")
+	p.press(`#menu a[href$="/edit/publish"]`, "Publish")
 	p.press("[name=open]", "published and on sale")
 
 	buyer := visit(p.t, s.URL, phone)
@@ -457,7 +457,7 @@ func TestAPlanOnSaleIsEditedByKeyboard(t *testing.T) {
 	p.fill("title", "Moonlight", "starts", time.Now().AddDate(0, 0, 30).Format("2006-01-02T15:04"), "venue.time_zone", "UTC",
 		"venue.name", "Hall")
 	p.press("#continue", "The draft is created")
-	p.press(`.steps a[href$="/publish"]`, "Publish")
+	p.press(`#menu a[href$="/edit/publish"]`, "Publish")
 	p.press("[name=open]", "published and on sale")
 	p.open("/dashboard/events/" + eventName + "/edit/seating")
 	p.press(`a[href$="/edit/seats"]`, "this order stays")
