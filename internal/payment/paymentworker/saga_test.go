@@ -2,6 +2,7 @@ package paymentworker_test
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -221,7 +222,10 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 		// An operator makes the refund directly at the provider, and then retries the dead-lettered effect. The shard
 		// must now record the refund.
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActRefund, sandbox.ActArguments{AmountMinor: 5150}))
-		w.must(conn.Of(w.client).Send(t.Context(), w.event, &command.RetryEffect{Effect: deadLettered.ID}))
+		err = conn.Of(w.client).Send(t.Context(), w.event, &command.RetryEffect{Effect: deadLettered.ID})
+		if !errors.Is(err, holdfast.EffectNotFound) { // the provider's webhook has booked it first
+			w.must(err)
+		}
 		w.await("the shard has booked the refund", time.Minute, func() bool {
 			return w.order(b).Ledger.Refunded == 5150
 		})
