@@ -76,6 +76,9 @@ func init() {
 	})
 	handle(organizer.PreviewVenueChange, func(c *Call, in *organizer.VenueChange) (organizer.Announcement, error) {
 		venue := c.newVenue(in)
+		if err := checkVenueChange(&c.Event.Spec, venue); err != nil {
+			return organizer.Announcement{}, err
+		}
 		change := "New venue: " + eventinfo.Place(venue) + "."
 		pretend := func(s *eventspec.Spec, _ *holdfast.Order) error {
 			s.Details.Venue = venue
@@ -89,7 +92,7 @@ func init() {
 			change = "The sale closes permanently, and single tickets are refunded, including fees. Season tickets stay valid for their " +
 				"other games, and get back this game's share. Imported tickets get no money from here."
 		}
-		if err := cmp.Or((&command.CancelEvent{CreditDays: in.CreditDays}).Validate(), c.checkCredit("credit_days", in.CreditDays > 0)); err != nil {
+		if err := c.checkCancellation(in); err != nil {
 			return organizer.Announcement{}, err
 		}
 		var choiceUntil time.Time
@@ -109,6 +112,27 @@ func init() {
 		}
 		return c.announcement(holdfast.NotificationEventCancelled, query.AffectedRequest{AllDates: in.AllDates}, change, in.Text, pretend)
 	})
+}
+
+// checkVenueChange returns the refusal that the change would get.
+func checkVenueChange(s *eventspec.Spec, venue eventspec.Venue) error {
+	if s.Status == eventspec.StatusCancelled {
+		return invalidOrder("venue", "the event is cancelled")
+	}
+	return (&command.ChangeVenue{Venue: venue}).Validate()
+}
+
+// checkCancellation returns the refusal that the cancellation would get, as far as the event's description decides it.
+func (c *Call) checkCancellation(in *organizer.Cancellation) error {
+	switch s := &c.Event.Spec; {
+	case s.Vouchers.Enabled:
+		return invalidOrder("status", "a voucher shop cannot be cancelled, because its vouchers stay valid: pause its sale")
+	case s.Status == eventspec.StatusDraft:
+		return invalidOrder("status", "the event is a draft that buyers have not seen: delete it instead")
+	case in.AllDates && s.IsOver(c.now().UnixMilli()):
+		return invalidOrder("all-dates", "this date is over, and would be refunded too: name a coming date of the show")
+	}
+	return cmp.Or((&command.CancelEvent{CreditDays: in.CreditDays}).Validate(), c.checkCredit("credit_days", in.CreditDays > 0))
 }
 
 // pretendRefund asks the shard what the cancellation of its event would refund, and writes that into o.

@@ -3,6 +3,7 @@ package operation
 // This file reads the new date of a postponed event.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -59,16 +60,30 @@ func (to newDate) command(e *view.Event, confirm bool) *command.PostponeEvent {
 		RefundUntilMs: holdfast.WallMs(to.RefundUntil)}
 }
 
-// check returns the refusal that the shard would give these times, or nil.
+// check returns the refusal that the shard would give this postponement, as far as the event's description decides it.
 func (to newDate) check(e *view.Event, now time.Time) error {
 	cmd := to.command(e, false)
 	next := e.Spec
 	next.Details.Doors = cmd.Doors
 	next.Details.Starts = cmd.Starts
 	next.Details.Ends = cmd.Ends
+	next.Days = cmd.ApplyTo(e.Spec.Days)
+	next.ResolveTimes()
+	refuse := func(field, reason string) error {
+		return conn.WithOp("postpone event", conn.Invalid(field, "%s; nothing was changed", reason))
+	}
+	switch {
+	case e.Spec.IsSeason():
+		return refuse("starts", "a season lasts from its first game to its last: postpone a game")
+	case e.Spec.Status == eventspec.StatusDraft:
+		return refuse("starts", "the event is a draft: change the date in its file instead")
+	case e.Spec.Status == eventspec.StatusCancelled:
+		return refuse("starts", "the event is cancelled")
+	}
+	fault := next.CheckStructure()
 	next.Postponed.RefundUntilMs = cmd.RefundUntilMs
-	if wrong, ok := errors.AsType[*holdfast.Error](e.Spec.CheckNewDate(&next, now.UnixMilli())); ok {
-		return conn.WithOp("postpone event", conn.Invalid(wrong.Field, "%s; nothing was changed", wrong.Message))
+	if wrong, ok := errors.AsType[*holdfast.Error](cmp.Or(e.Spec.CheckNewDate(&next, now.UnixMilli()), fault)); ok {
+		return refuse(wrong.Field, wrong.Message)
 	}
 	return nil
 }

@@ -114,6 +114,8 @@ func TestThePreviewRefusesTheDatesThatAPostponementRefuses(t *testing.T) {
 		{Starts: "2091-05-01 20:00"},
 		{Starts: "1999-05-01 20:00"},
 		{Starts: "2091-05-08 20:00", RefundUntil: "2091-05-09 20:00"},
+		{Starts: "2091-05-08 20:00", Doors: "2091-05-08 21:00"},
+		{Starts: "2091-05-08 20:00", Ends: "2091-05-08 19:00"},
 	} {
 		to.Event = "d1"
 		_, want := organizer.PostponeEvent.Call(s.Context(), s.owner, to)
@@ -122,6 +124,26 @@ func TestThePreviewRefusesTheDatesThatAPostponementRefuses(t *testing.T) {
 			t.Errorf("the preview of %+v: %v, want %v", to, got, want)
 		}
 	}
+}
+
+func TestPreviewsRefuseWhatADraftRefuses(t *testing.T) {
+	s := newShop(t)
+	run := organizer.EventAction{Event: "run"}
+	do(s, organizer.CreateEvent, organizer.EventFile{File: runFile + "starts: 2091-03-14 20:00\n"})
+	same := func(change, preview error) {
+		t.Helper()
+		refusal, isRefused := errors.AsType[*holdfast.Refusal](change)
+		if !isRefused || !strings.Contains(fmt.Sprint(preview), refusal.Reason) {
+			t.Errorf("the preview: %v, want %v", preview, change)
+		}
+	}
+	postponement := organizer.Postponement{EventAction: run, Starts: "2091-05-08 20:00"}
+	_, change := organizer.PostponeEvent.Call(s.Context(), s.owner, postponement)
+	_, preview := organizer.PreviewPostponement.Call(s.Context(), s.owner, postponement)
+	same(change, preview)
+	_, change = organizer.CancelEvent.Call(s.Context(), s.owner, organizer.Cancellation{EventAction: run})
+	_, preview = organizer.PreviewCancellation.Call(s.Context(), s.owner, organizer.Cancellation{EventAction: run})
+	same(change, preview)
 }
 
 // A date on 20 May is postponed by ten days, on different days of its sale.
