@@ -213,7 +213,7 @@ func TestAPhaseBecomesABallotInTheEditor(t *testing.T) {
 	owner.get(gala+"/ballot").want(200, "People can enter from")
 
 	const stored = "phases[fans]."
-	f = owner.form(gala+"/edit/phases").is(200, "Entries: everyone", `value="36"`)
+	f = owner.form(gala+"/edit/phases").is(200, "Ballot · Everyone", `value="36"`)
 	f.send(stored+"ballot.beacon", "none", stored+"ballot.draw_after", "0").
 		is(200, "Phases › Fans › Draw method").confirm()
 	want.Beacon = holdfast.Beacon{}

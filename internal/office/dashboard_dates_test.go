@@ -52,7 +52,7 @@ func TestAShowIsEditedOnceAndListedByDate(t *testing.T) {
 	owner.form(gala+"/edit/dates").send("dates["+secondDate+"].time", "18:00").
 		wrong("dates["+secondDate+"].time", "in order")
 	owner.form(gala+"/edit/dates").send("dates["+secondDate+"].remove", "on").is(422,
-		"buyers may have seen the date "+secondDate)
+		"buyers may have seen the date “Wednesday, 13 March 2041, 19:30")
 
 	// A new date is a draft until it is published, and can be removed again, even on its own page.
 	owner.form(gala+"/edit/dates").send("add", "dates").send("dates[#1].day", "2041-03-15", "dates[#1].time", "19:30").confirm()

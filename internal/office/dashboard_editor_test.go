@@ -61,7 +61,7 @@ func (b *browser) file(name string) page {
 
 // nameSeller gives a draft what the receipts of a live sale need.
 func (b *browser) nameSeller(event string) {
-	b.form(event+"/edit/prices").send("checkout.tax.percent", "0", "seller.name", "Acme Ltd", "seller.address", "1 High Street").saved()
+	b.form(event+"/edit/payment").send("checkout.tax.percent", "0", "seller.name", "Acme Ltd", "seller.address", "1 High Street").saved()
 }
 
 func TestAnEventFromNothingToPublished(t *testing.T) {
@@ -70,8 +70,8 @@ func TestAnEventFromNothingToPublished(t *testing.T) {
 		"The *Danish* play.\r\n\r\nLong.", "performers", "Ann\r\n\r\nBob").saved()
 	f = f.is(200, "Seating plan: capacity 456").send("add", "sections").send("sections[#1].name", "Gallery",
 		"sections[#1].tier", "Balcony", "sections[#1].capacity", "40").saved()
-	f = f.send("add", "price_types").send("tiers[stalls].prices.#2", "19,50", "tiers[balcony].name", "Upper circle",
-		"checkout.fees.per_seat", "1", "checkout.tax.percent", "7,5", "checkout.tax.included", "yes",
+	f = f.send("add", "price_types").send("tiers[stalls].prices.#2", "19,50", "tiers[balcony].name", "Upper circle").saved()
+	f = f.send("checkout.fees.per_seat", "1", "checkout.tax.percent", "7,5", "checkout.tax.included", "yes",
 		"seller.name", "Acme Ltd", "seller.address", "1 High Street").saved()
 	f = f.send("add", "allocations").set("allocations[#1].name", "Press", "allocations[#1].standing:Gallery", "5")
 	f.values["seat"] = []string{"0", "30", "31"} // the first one is a wheelchair space
@@ -131,8 +131,10 @@ func TestMistakesAppearTogetherAndNothingIsLost(t *testing.T) {
 		send().
 		wrong("image", "not a JPEG")
 	b.form(hamlet+"/edit/prices").send("add", "tiers").send("tiers[stalls].price", "4.5", "tiers[#1].name", "Balcony",
-		"tiers[#1].price", "5", "checkout.tax.percent", "101", "checkout.tax.included", "yes", "tiers[rear-stalls].price", "").
-		is(422, "Stalls › Price</a>: \"4.5\"", "appears twice", "Rear stalls › Price</a>: fill this in", "not a percentage", "these 4 things")
+		"tiers[#1].price", "5", "tiers[rear-stalls].price", "").
+		is(422, "Stalls › Price</a>: \"4.5\"", "appears twice", "Rear stalls › Price</a>: fill this in", "these 3 things")
+	b.form(hamlet+"/edit/payment").send("checkout.tax.percent", "101", "checkout.tax.included", "yes", "checkout.fees.per_seat", "x").
+		wrong("checkout.tax.percent", "not a percentage", "checkout.fees.per_seat", `"x"`)
 	b.form(hamlet+"/edit/prices").
 		send("tiers[balcony].remove", "on").
 		is(422, `Sections › Balcony › Price category: there is no tier`)
@@ -152,7 +154,8 @@ func TestTwoPeopleEditAtOnce(t *testing.T) {
 	file := b.form(hamlet + "/edit/file")
 	seats := b.form(hamlet+"/edit/allocations").send("add", "allocations")
 	ann.send("add", "tiers").send("tiers[#1].name", "Box", "tiers[#1].price", "90", "tiers[stalls].price", "50",
-		"tiers[balcony].name", "Circle", "checkout.invoices", "yes").saved()
+		"tiers[balcony].name", "Circle").saved()
+	b.form(hamlet+"/edit/payment").send("checkout.invoices", "yes").saved()
 	bob.send("tiers[rear-stalls].price", "30").saved()
 	const merged = `Stalls price: "50.00" - name: Rear stalls price: "30.00" - name: Circle price: "25.00" - name: Box`
 	b.file("hamlet").want(200, merged, "invoices: true")

@@ -39,7 +39,7 @@ func TestAnEventsPagesAreArrangedByTask(t *testing.T) {
 	s := newSite(t)
 	for role, want := range map[holdfast.UserRole]string{
 		holdfast.RoleOwner: "Overview | Box office | Orders | Check-in | Guest list | Turnstiles | Reports | Sale controls | " +
-			"Postpone or cancel | Edit event",
+			"Postpone or cancel | Prices | Edit event",
 		holdfast.RoleCheckIn: "Check-in | Guest list | Reports",
 	} {
 		s.as(role).get(gala+"/door").part(`(?s)<div class="of-event">(.*?)</div>`).matches(linkText, want)
@@ -68,12 +68,12 @@ func TestAShowsPagesAreUnderItsTitleAndADatesOneLevelBelow(t *testing.T) {
 	b := newTour(t)
 	const date = "Wed 13 Mar 2041, 19:30"
 	for path, above := range map[string]string{
-		"/dates":       "Events",
-		"/edit/prices": "Events | Winter Gala | Edit show",
-		"":             "Events | Winter Gala",
-		"/holds":       "Events | Winter Gala | " + date,
-		"/edit/date":   "Events | Winter Gala | " + date,
-		"/guests":      "Events | Winter Gala | " + date + " | Check-in",
+		"/dates":      "Events",
+		"/edit/codes": "Events | Winter Gala | Edit show",
+		"":            "Events | Winter Gala",
+		"/holds":      "Events | Winter Gala | " + date,
+		"/edit/date":  "Events | Winter Gala | " + date,
+		"/guests":     "Events | Winter Gala | " + date + " | Check-in",
 	} {
 		b.get(atBarn+path).part(breadcrumbsPart).matches(linkText, above)
 	}
@@ -104,12 +104,13 @@ func TestTheEditorNumbersItsStepsAndFoldsWhatIsNotInUse(t *testing.T) {
 	)
 	b := newHamlet(t)
 	p := b.get(prices)
-	p.matches(`data-step="(\d+)"`, "1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9")
+	p.matches(`data-step="(\d+)"`, "1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10")
 	p.matches(`(?s)^.*?<h2>([^<]+)`, "Price categories")
-	p.matches(closed, "Price types (concessions) | Early bird prices | Booking fees | Tax on fees and add-ons | Seller details | Donations")
+	p.matches(closed, "Early bird prices | Currency")
 
 	b.form(prices).send("add", "price_steps").matches(open, "Early bird prices")
-	b.form(prices).send("checkout.fees.per_seat", "much").matches(open, "Booking fees")
-	b.form(prices).send("seller.name", "Acme Ltd").saved()
-	b.get(prices).matches(open, "Seller details")
+	const payment = hamlet + "/edit/payment"
+	b.form(payment).send("checkout.fees.per_seat", "much").matches(open, "Booking fees")
+	b.form(payment).send("checkout.fees.per_seat", "1,50").saved()
+	b.get(payment).want(200, `Booking fees</h2> <span class="note">Fee per ticket: 1.50 EUR<`).matches(open, "")
 }

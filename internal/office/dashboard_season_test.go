@@ -43,7 +43,7 @@ func TestASeasonIsSetUpInItsForm(t *testing.T) {
 	add := b.form(gala+"/edit/seasons").send("add", "seasons").
 		set("seasons[#1].title", "Season ticket", "seasons[#1].allocation", "Artist", "seasons[#1].waiting_room", "yes")
 	add.values["seasons[#1].games"] = []string{"gala", thirdDate}
-	add.send().is(422, "Price: stalls</a>: fill this in", "a waiting room needs this time").
+	add.send().is(422, "stalls, Price</a>: fill this in", "a waiting room needs this time").
 		send("seasons[#1].price.stalls", "45", "seasons[#1].on_sale", "2040-12-01T10:00").
 		is(200, "Seasons › Season ticket", "Season ticket · Season from").confirm()
 	wantSeason := func(when, want string) {

@@ -33,6 +33,7 @@ var allowed = map[string]string{
 	"GET /stream":              readFigures,
 	"GET /ballot":              readFigures,
 	"GET /controls":            "owner box-office",
+	"GET /block":               "owner box-office",
 	"POST /block":              "owner box-office",
 	"POST /pause":              "owner",
 	"POST /open":               "owner",

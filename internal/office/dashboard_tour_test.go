@@ -40,7 +40,10 @@ func TestHoldsBelongToTheNight(t *testing.T) {
 	b.post(atBarn+"/holds", "allocation", "Artist", "held", "-1").want(200, "give a whole number")
 	b.post("/dashboard/events/"+thirdDate+"/holds", "allocation", "Artist", "release", "all").want(200, "now holds 0")
 	b.wantOfDates("at the end", onHold, "[[1] [3] [0]]")
-	b.get(gala+"/holds").want(200, "Leeds, Barn", "<td>1<td>0<td>3", "<td>3<td>0<td>1", "<td>0<td>0<td>4", "Total<td>4<td>0<td>8")
+	b.get(gala+"/holds").want(200, "Leeds, Barn", "<td>1<td>0<td>3", "Total<td>4<td>0<td>8")
+	b.get(atBarn+"/holds").want(200, "<td>3<td>0<td>1").part(`(?s)id="holds-by-date"(.*)<tfoot>`).
+		matches(`<span>(\d+)</span>`, "1 | 3 | 0")
+	b.get("/dashboard/events/"+thirdDate+"/holds").want(200, "<td>0<td>0<td>4")
 
 	b.form(gala+"/edit/details").send("title", "Another title").confirm()
 	b.wantOfDates("after an edit of the show", onHold, "[[1] [3] [0]]")

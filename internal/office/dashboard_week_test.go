@@ -172,13 +172,13 @@ func TestTheEditorStartsFromTheDefaults(t *testing.T) {
 	s.as(holdfast.RoleBoxOffice).get(defaults).want(403)
 
 	owner.form("/dashboard/new").send("title", "Ball", "starts", "2041-03-12T19:30", "venue.time_zone", "Europe/Zurich")
-	const prices = "/dashboard/events/ball/edit/prices"
+	const prices = "/dashboard/events/ball/edit/payment"
 	owner.get(prices).want(200, `value="Acme Ltd"`, `value="1.50"`, `value="8.1"`, "CHF")
 	owner.form(prices).send("checkout.fees.per_seat", "").saved()
 	owner.get(prices).want(200, `value="Acme Ltd"`).lacks(`value="1.50"`)
 
-	owner.get(gala + "/edit/prices").lacks("Acme Ltd")
-	owner.form(gala+"/edit/prices").send("checkout.tax.percent", "0").confirm()
+	owner.get(gala + "/edit/payment").lacks("Acme Ltd")
+	owner.form(gala+"/edit/payment").send("checkout.tax.percent", "0").confirm()
 	owner.get(gala + "/edit/publish").lacks("no tax rate")
 }
 

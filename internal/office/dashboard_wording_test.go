@@ -39,13 +39,15 @@ func TestChangesAreListedInTheWordsOfTheForms(t *testing.T) {
 	b.form(hamlet+"/edit/details").send("doors", "2041-03-14T18:45", "title", "true").lists(
 		"Title | Hamlet | true",
 		"Doors open | – | Thursday, 14 March 2041, 18:45")
-	b.form(hamlet+"/edit/prices").send("add", "price_steps").send("checkout.tax.percent", "7",
+	b.form(hamlet+"/edit/payment").send("checkout.tax.percent", "7", "checkout.methods", "sepa_debit").lists(
+		"Payment methods | – | SEPA Direct Debit",
+		"Tax rate | 0 % | 7 %")
+	b.form(hamlet+"/edit/prices").send("add", "price_steps").send(
 		"price_steps[#1].name", "Early", "price_steps[#1].tier", "stalls", "price_steps[#1].price", "30",
 		"price_steps[#1].seats", "50").lists(
 		"Price categories › Stalls › Early bird prices › Early |  | Added",
 		"Price categories › Stalls › Early bird prices › Early › Price | – | 30.00",
-		"Price categories › Stalls › Early bird prices › Early › Or after this many seats | – | 50",
-		"Tax rate | 0 % | 7 %")
+		"Price categories › Stalls › Early bird prices › Early › Or after this many seats | – | 50")
 
 	b.form(hamlet+"/edit/phases").send("add", "phases").send("phases[#1].name", "Friends",
 		"phases[#1].opens", "2041-01-10T10:00", "phases[#1].audience", "invited",

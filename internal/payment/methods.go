@@ -178,7 +178,7 @@ func ParseMethods(names []string) (Methods, error) {
 			return refused(
 				"with %s a buyer may pay only after days, or never, and seats cannot be kept for that: remove it", name)
 		case !known:
-			return refused("%.40q is not one of %s", name, strings.Join(supportedMethods(), ", "))
+			return refused("%.40q is not one of %s", name, strings.Join(MethodsFor(""), ", "))
 		case slices.Contains(names[:i], name):
 			return refused("%s is listed twice", name)
 		}
@@ -186,10 +186,10 @@ func ParseMethods(names []string) (Methods, error) {
 	return Methods(names), nil
 }
 
-// supportedMethods returns the sorted names of all methods that a shop can offer.
-func supportedMethods() []string {
+// MethodsFor returns the sorted names of the methods that a shop can offer in a currency, or in any if that is empty.
+func MethodsFor(currency holdfast.Currency) Methods {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(methodRules)), func(name string) bool {
-		return methodRules[name] == unsupported
+		return methodRules[name] == unsupported || !methodRules[name].takes(currency)
 	})
 }
 

@@ -32,9 +32,11 @@ func (d *Dashboard) datePage(req *request) error {
 	return req.render("date", struct {
 		holdfast.RefundProgress
 		Cancelled, Busy, Forms bool
+		Draft                  bool  // it is edited or deleted instead
 		Finished               int64 // orders that need no further email or refund
-	}{p, cancelled, busy, req.hasRole(owners) && !cancelled && !busy, max(0, p.Orders-p.Unprocessed-max(p.RefundsPending,
-		p.EmailsPending))})
+	}{p, cancelled, busy, req.hasRole(owners) && !cancelled && !busy, req.Event.Spec.Status == eventspec.StatusDraft,
+		max(0, p.Orders-p.Unprocessed-max(p.RefundsPending,
+			p.EmailsPending))})
 }
 
 // refuseOnDatePage shows the date page with a refused form as it was sent. Its text may be too long for a redirect.
@@ -70,6 +72,15 @@ func announce[In any](req *request, page announcePage, confirmed bool,
 		return req.refuseOnDatePage(err)
 	case confirmed:
 		return done()
+	}
+	if len(page.Dates) > 0 { // the page lists them by their labels
+		page.Change = strings.TrimSuffix(page.Change, " The dates: "+strings.Join(page.Dates, ", ")+".")
+		if err := req.loadDates(); err != nil {
+			return err
+		}
+		for i, name := range page.Dates {
+			page.Dates[i] = req.labelOfDate(name)
+		}
 	}
 	req.allowEmailPreview()
 	return req.render("announce", page)
@@ -152,7 +163,7 @@ func (d *Dashboard) cancel(req *request) error {
 	}
 	confirmed := req.PostForm.Has("confirm")
 	if confirmed && strings.TrimSpace(req.PostFormValue("confirm")) != req.Event.Name {
-		return req.refuseOnDatePage(apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name))
+		return req.refuseOnDatePage(apierror.Invalid("", "the confirmation is for another event; nothing was cancelled"))
 	}
 	return announce(req, page, confirmed, organizer.PreviewCancellation, organizer.CancelEvent, in,
 		func() error { return req.redirectWithSuccess("/date", success) })

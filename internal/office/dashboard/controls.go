@@ -2,7 +2,6 @@ package dashboard
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -145,27 +144,4 @@ func setMessage(req *request) (string, error) {
 		EventAction: organizer.EventAction{Event: req.Event.Name},
 		Text:        text,
 	})
-}
-
-func blockSeats(req *request) (string, error) {
-	seats := organizer.SeatsRequest{EventAction: organizer.EventAction{Event: req.Event.Name}}
-	for name := range strings.Lines(req.PostFormValue("seats")) {
-		if name = strings.TrimSpace(name); name != "" {
-			seats.Seats = append(seats.Seats, name)
-		}
-	}
-	op := organizer.BlockSeats
-	if req.PostFormValue("unblock") != "" {
-		op = organizer.UnblockSeats
-	}
-	after, err := op.Call(req.Context(), req.caller(), seats)
-	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && len(refusal.Unavailable) > 0 {
-		err = apierror.Invalid("seats", "%s is held or sold; nothing was changed",
-			req.Event.Layout.Label(refusal.Unavailable[0]))
-	}
-	more := after.Total.Blocked - req.Event.Total.Blocked
-	if op == organizer.UnblockSeats {
-		return "Seats back on sale: " + count(max(-more, 0)) + ".", err
-	}
-	return "Seats blocked: " + count(max(more, 0)) + ".", err
 }

@@ -218,7 +218,8 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/queue/resume", owners, controlForm(resumeQueue)},
 		{"POST /events/{event}/queue/rate", owners, controlForm(setRate)},
 		{"POST /events/{event}/queue/message", owners, controlForm(setMessage)},
-		{"POST /events/{event}/block", seatManagers, controlForm(blockSeats)},
+		{"GET /events/{event}/block", seatManagers, d.blockPage},
+		{"POST /events/{event}/block", seatManagers, d.blockSeats},
 		{"POST /events/{event}/links", owners, controlForm(d.createLink)},
 		{"POST /events/{event}/links/revoke", owners, controlForm(d.revokeLink)},
 

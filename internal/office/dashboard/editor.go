@@ -16,8 +16,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
@@ -82,8 +80,10 @@ func (d *Dashboard) editStep(req *request) error {
 	case eventform.Details, eventform.OneDate:
 		readAhead(req, organizer.ListVenues, organizer.None{})
 		readAhead(req, organizer.ListUsers, wholeTeam)
-	case eventform.Prices:
+	case eventform.Payment:
 		readAhead(req, organizer.ListPaymentAccounts, organizer.None{})
+	case eventform.Allocations:
+		req.readSeatsAhead()
 	case eventform.Seats:
 		if req.Method == http.MethodPost && req.PostFormValue("action") != "save" {
 			return req.answerPlanRequest(nil)
@@ -99,7 +99,7 @@ func (d *Dashboard) editStep(req *request) error {
 	} else if steps[at] == eventform.Seasons && len(stored.Dates) == 0 {
 		return req.redirect("/edit/dates", notice{Failed: true, Text: "A season needs a show with dates: add them here first."})
 	}
-	form, err := eventform.New(steps[at], stored.File, req.Event.Name)
+	form, err := eventform.New(steps[at], stored.File, req.Event.Name, req.Locale())
 	if err != nil {
 		return err
 	}
@@ -125,17 +125,17 @@ func (d *Dashboard) editStep(req *request) error {
 	}
 	switch form.Step {
 	case eventform.SeatingPlan:
-		if err := req.draw(form.Spec(), func() { page.SeatingPlan = previewSeatingPlan(form.Spec()) }); err != nil {
+		if err := req.draw(form.Spec(), func() { page.SeatingPlan = previewSeatingPlan(form.Spec(), req.Locale()) }); err != nil {
 			return err
 		}
-	case eventform.Prices:
-		form.Accounts, err = req.paymentAccounts(req.User.Organization)
+	case eventform.Payment:
+		err = req.setAccounts(form)
 	case eventform.Allocations:
-		err = page.drawAllocations(req)
+		page.Legend, page.Map, err = req.drawAllocations(form)
 	case eventform.Phases:
-		page.Timeline = timeline(&req.Event.Spec)
+		page.Timeline = timeline(&req.Event.Spec, req.Locale())
 		if req.Event.IsPast() { // edits of its show no longer reach it
-			page.Timeline = timeline(form.Spec())
+			page.Timeline = timeline(form.Spec(), req.Locale())
 		}
 	case eventform.Codes:
 		var groups organizer.CodeGroups
@@ -225,7 +225,7 @@ func (e *editor) save(req *request) (saved bool) {
 	}
 	if e.Step == eventform.ReplaceSeatingPlan {
 		changed := e.changedSeats(&file)
-		if err := req.draw(changed, func() { e.SeatingPlan = previewSeatingPlan(changed) }); err != nil {
+		if err := req.draw(changed, func() { e.SeatingPlan = previewSeatingPlan(changed, req.Locale()) }); err != nil {
 			e.Fail("", messageOf(err))
 			return false
 		}
@@ -245,11 +245,15 @@ func (e *editor) save(req *request) (saved bool) {
 	file.NameNewDates(taken) // the form has the name of every date that exists
 	var err error
 	needsReview := e.Step == eventform.ReplaceSeatingPlan || e.PicksVenue() || len(e.Notes) > 0
-	e.Review, err = req.applyIf(file, req.withCurrentNames(file, taken), e.version, req.accepts(needsReview))
+	e.Review, err = req.applyIf(change{file: file, renamed: req.withCurrentNames(file, taken), version: e.version,
+		promos: e.TypedPromos()}, req.accepts(needsReview))
 	if err != nil {
 		e.FailAt(req.objection(err))
 	} else if e.Review != nil {
-		e.Review.Warnings = slices.Concat(e.Review.Warnings, e.surprises, e.Notes)
+		for _, surprise := range e.surprises {
+			e.Review.Warnings = append(e.Review.Warnings, req.translate(surprise))
+		}
+		e.Review.Warnings = append(e.Review.Warnings, e.Notes...)
 	}
 	return err == nil && e.Review == nil
 }
@@ -301,7 +305,7 @@ type review struct {
 	More     int                    // changes that are not listed
 	Orders   int
 	Impacts  []organizer.Impact
-	Warnings []string
+	Warnings []string // in the reader's language
 	// Token identifies the version that was shown and all that would change, so that a confirmation holds only for that.
 	Token string
 }
@@ -318,7 +322,7 @@ var errSameMoment = apierror.New(http.StatusConflict, "event_changed",
 // has not confirmed exactly this one: for a published event, with side effects, or if always is set. version,
 // unless it is 0, is that from which the file was made.
 func (req *request) apply(file eventfile.File, version uint32, always bool) (*review, error) {
-	return req.applyIf(file, nil, version, req.accepts(always))
+	return req.applyIf(change{file: file, version: version}, req.accepts(always))
 }
 
 // accepts returns the rule of apply for whether a change needs no further review.
@@ -329,10 +333,19 @@ func (req *request) accepts(always bool) func(*review) bool {
 	}
 }
 
-// applyIf is apply for a change that isAccepted allows. That gets a review without its table. renamed, unless it is nil, is the
-// file with new names for some drafts. It is applied instead, but the review compares each date with what it was.
-func (req *request) applyIf(file eventfile.File, renamed *eventfile.File, version uint32, isAccepted func(*review) bool) (*review, error) {
-	in, err := fileRequest(&file)
+// change is a file that is to be applied.
+type change struct {
+	file eventfile.File
+	// renamed, unless it is nil, is the file with new names for some drafts. It is applied instead, but the review compares
+	// each date with what it was.
+	renamed *eventfile.File
+	version uint32            // as for apply
+	promos  map[string]string // as in eventform.Wording
+}
+
+// applyIf is apply for a change that isAccepted allows. That gets a review without its table.
+func (req *request) applyIf(c change, isAccepted func(*review) bool) (*review, error) {
+	in, err := fileRequest(&c.file)
 	if err == nil {
 		err = req.loadDates()
 	}
@@ -343,22 +356,24 @@ func (req *request) applyIf(file eventfile.File, renamed *eventfile.File, versio
 	switch {
 	case err != nil:
 		return nil, err
-	case version != 0 && plan.Version != version:
+	case c.version != 0 && plan.Version != c.version:
 		return nil, errSameMoment
 	case plan.Action == "refuse":
 		return nil, req.refusalOf(&plan)
 	}
-	r := &review{Orders: plan.Orders, Impacts: plan.Impacts, Warnings: plan.Warnings}
-	r.Token = fmt.Sprintf("%x", hashdomain.ReviewedChange.Sum(fmt.Append(nil, in.File, file.Spec.Details.Image.Hash,
+	r := &review{Orders: plan.Orders, Impacts: plan.Impacts}
+	for _, warning := range plan.Warnings {
+		r.Warnings = append(r.Warnings, req.translate(req.withDateLabels(warning)))
+	}
+	r.Token = fmt.Sprintf("%x", hashdomain.ReviewedChange.Sum(fmt.Append(nil, in.File, c.file.Spec.Details.Image.Hash,
 		plan.Version, len(plan.Warnings), len(plan.Impacts))))
 	if plan.Action != "none" && !isAccepted(r) {
-		r.Dates = slices.DeleteFunc(plan.Dates, func(d organizer.DatePlan) bool { return d.Action == "none" })
-		r.Changes = req.changedCapacities(&file)
-		r.listChanges(req.wording(&file).Changes(append(plan.Changes, changedURLs(&file, renamed)...)))
+		plan.Changes = append(plan.Changes, changedURLs(&c.file, c.renamed)...)
+		r.describe(req, c.file, &plan, c.promos)
 		return r, nil
 	}
-	if renamed != nil {
-		if in, err = fileRequest(renamed); err != nil {
+	if c.renamed != nil {
+		if in, err = fileRequest(c.renamed); err != nil {
 			return nil, err
 		}
 	}
@@ -375,27 +390,6 @@ func (req *request) applyIf(file eventfile.File, renamed *eventfile.File, versio
 		req.Event.Name = updated.Name // another date, if the file no longer has this one
 	}
 	return nil, err
-}
-
-// changedCapacities returns a row for the event, or for each group of a show's dates, whose capacity a file changes.
-func (req *request) changedCapacities(file *eventfile.File) (rows []organizer.Difference) {
-	if new(file.Spec.DayLimits()).Any() { // its ticket types overlap, and the days have rows of their own
-		return nil
-	}
-	for _, next := range file.Events() {
-		at := slices.IndexFunc(req.Dates, func(date *request) bool { return date.Event.Name == next.Name })
-		if at < 0 || next.IsSeason() || req.Dates[at].Event.Spec.Capacity() == next.Capacity() {
-			continue
-		}
-		row := organizer.Difference{Field: "Capacity", Before: count(req.Dates[at].Event.Spec.Capacity()), After: count(next.Capacity())}
-		if len(file.Plans) > 0 {
-			row.Field = "Capacity at " + next.Details.Venue.Name
-		}
-		if !slices.Contains(rows, row) {
-			rows = append(rows, row)
-		}
-	}
-	return rows
 }
 
 // fileRequest returns an event file as the operations take it.
@@ -421,7 +415,7 @@ func fileRequest(file *eventfile.File) (in organizer.EventFile, _ error) {
 }
 
 func (req *request) refusalOf(plan *organizer.Plan) error {
-	message := plan.Refusal + "; nothing was changed"
+	message := req.withDateLabels(plan.Refusal) + "; nothing was changed"
 	var labels []string // they may be of another date, with another seating plan
 	for _, seat := range plan.Seats {
 		labels = append(labels, seat.Label)
@@ -432,74 +426,30 @@ func (req *request) refusalOf(plan *organizer.Plan) error {
 	return &apierror.Error{Status: http.StatusConflict, Field: plan.Field, Message: message}
 }
 
-// wording returns the names for a table of a file's changes. A date is called by its start before the change.
-func (req *request) wording(file *eventfile.File) eventform.Wording {
-	w := eventform.Wording{TimeZone: file.Spec.TimeZone.Name, Dates: map[string]string{}, Zones: map[string]string{},
-		NewDates: map[string]string{}, Account: req.accountByID}
-	for _, date := range file.Dates {
-		if req.DateNamed(date.Name) == nil {
-			w.NewDates[date.Name] = eventform.DescribeNewDate(&date, file.Spec.Currency)
-		}
-		w.Zones[date.Name] = date.TimeZone
-		w.Dates[date.Name] = eventinfo.Start(date.Starts, cmp.Or(date.TimeZone, w.TimeZone), locale.English)
-	}
-	for _, date := range req.Dates {
-		if spec := &date.Event.Spec; spec.IsSeason() {
-			w.Dates[spec.Name] = spec.Title
-		} else if spec.Details.Starts.IsSet() {
-			w.Dates[spec.Name] = eventinfo.Start(spec.Details.Starts, spec.TimeZone.Name, locale.English)
-		}
-	}
-	for _, date := range file.Dates {
-		if date.IsSeason() {
-			w.Dates[date.Name] = cmp.Or(date.Title, date.Name)
-		} else if date.Title != "" {
-			w.Dates[date.Name] = date.Title + " · " + w.Dates[date.Name]
-		}
-	}
-	return w
-}
-
 // accountByID returns what the pages call a payment account.
 func (req *request) accountByID(id string) string {
 	accounts, _ := req.paymentAccounts(req.User.Organization) // after an error, the end of the id names the account
 	for _, account := range accounts {
 		if account.Value == id {
-			return account.Text
+			return req.translate(account.Text)
 		}
 	}
-	return req.AccountName(organizer.PaymentAccount{Account: id})
+	return req.translate(req.AccountName(organizer.PaymentAccount{Account: id}))
 }
 
-func (r *review) listChanges(all []organizer.Difference) {
-	const listedMax = 40
-	listed := min(len(all), listedMax)
-	for _, c := range all[:listed] {
-		r.Changes = append(r.Changes,
-			organizer.Difference{Field: c.Field, Before: excerpt(c.Before, c.After), After: excerpt(c.After, c.Before)})
+// setAccounts lets a form offer the organization's payment accounts, and their payment methods.
+func (req *request) setAccounts(form *eventform.Form) error {
+	found, err := organizer.ListPaymentAccounts.Call(req.Context(), req.caller(), organizer.None{})
+	areMethodsKnown := true
+	for _, a := range found.Items {
+		form.Accounts = append(form.Accounts, eventform.Option{Value: a.Account, Text: req.translate(req.AccountName(a))})
+		form.Methods = append(form.Methods, a.Methods...)
+		areMethodsKnown = areMethodsKnown && a.Methods != nil
 	}
-	r.More = len(all) - listed
-}
-
-// excerpt shortens a long text to the part in which it begins to differ from another.
-func excerpt(text, other string) string {
-	const (
-		charactersMax = 160
-		context       = 40 // characters before the first difference
-	)
-	characters := []rune(text)
-	others := []rune(other)
-	same := 0
-	for same < min(len(characters), len(others)) && characters[same] == others[same] {
-		same++
+	if !areMethodsKnown {
+		form.Methods = nil
 	}
-	if same > charactersMax-context {
-		characters = append([]rune("…"), characters[same-context:]...)
-	}
-	if len(characters) > charactersMax {
-		return string(characters[:charactersMax]) + "…"
-	}
-	return string(characters)
+	return err
 }
 
 // paymentAccounts returns the accounts that the events of one of the person's organizations may name.
@@ -517,7 +467,7 @@ func (d *Dashboard) newEvent(req *request) error {
 	if err != nil {
 		return err
 	}
-	form := eventform.Draft(cmp.Or(defaults.Currency, "eur"))
+	form := eventform.Draft(cmp.Or(defaults.Currency, "eur"), req.Locale())
 	form.Taken = func(name string) bool {
 		taken, _ := pagedata.NameTaken.Call(req.Context(), req.caller(), pagedata.NameRequest{Name: name})
 		return taken // after an error, create asks again

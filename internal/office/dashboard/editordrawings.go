@@ -3,13 +3,13 @@ package dashboard
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/eventform"
 )
 
 // This file has what the editor draws: the seating plan by price category, the allocations, and the timeline of the sale.
@@ -29,7 +29,7 @@ type seatingPlanPreview struct {
 }
 
 // previewSeatingPlan draws the seating plan of an event as it is written, with a colour for each tier.
-func previewSeatingPlan(spec *eventspec.Spec) *seatingPlanPreview {
+func previewSeatingPlan(spec *eventspec.Spec, l *locale.Locale) *seatingPlanPreview {
 	s := view.Sales{Event: view.Event{Spec: *spec, Layout: spec.FreshLayout()}}
 	s.Seats = make([]view.Heat, spec.Units())
 	capacity := make([]int, len(spec.Tiers))
@@ -41,43 +41,57 @@ func previewSeatingPlan(spec *eventspec.Spec) *seatingPlanPreview {
 	}
 	p := &seatingPlanPreview{drawing: renderSeatingPlan(&s), Capacity: spec.Capacity()}
 	for i, t := range spec.Tiers {
-		if !t.AddOn {
-			price := locale.English.Money(holdfast.Money{AmountMinor: t.PriceMinor, Currency: spec.Currency})
+		if !t.AddOn && capacity[i] > 0 {
+			price := l.Money(holdfast.Money{AmountMinor: t.PriceMinor, Currency: spec.Currency})
 			p.Legend = append(p.Legend,
-				legendEntry{classOf(i), fmt.Sprintf("%s: %s at %s", t.Name, count(capacity[i]), price)})
+				legendEntry{classOf(i), t.Name + ": " + l.Text("{count} at {price}", "count", l.Count(int64(capacity[i])), "price", price)})
 		}
 	}
 	for _, day := range spec.Days {
 		if day.Capacity > 0 {
-			p.DayLimits = append(p.DayLimits, day.Name+" "+count(int(day.Capacity)))
+			p.DayLimits = append(p.DayLimits, day.Name+" "+l.Count(int64(day.Capacity)))
 		}
 	}
 	return p
 }
 
-func (e *editor) drawAllocations(req *request) (err error) {
-	spec := e.Spec()
-	layout := spec.FreshLayout()
-	of := e.OpenedAllocations()
-	capacity := make([]int, len(spec.Allocations)+1)
+// drawAllocations returns the map of a form of the step Allocations. Seats that buyers have on the opened date cannot be marked.
+func (req *request) drawAllocations(form *eventform.Form) ([]legendEntry, *seatMap, error) {
+	l := req.Locale()
+	spec := form.Spec()
+	if !spec.HasSeats() {
+		return nil, nil, nil
+	}
+	if err := req.setSeatsOf(form, []*request{req}); err != nil {
+		return nil, nil, err
+	}
+	of := form.OpenedAllocations()
+	capacity := make([]int64, len(spec.Allocations)+1)
 	for _, a := range of {
 		capacity[a]++
 	}
-	e.Legend = []legendEntry{{"heat0", "Public sale"}}
+	legend := []legendEntry{{"heat0", l.Text("Public sale")}}
 	for i, a := range spec.Allocations {
 		if i+1 == int(spec.Accessible.Allocation) {
-			a.Name = "Wheelchair spaces and companions"
+			a.Name = l.Text("Wheelchair spaces and companions")
 		}
-		e.Legend = append(e.Legend, legendEntry{classOf(i), a.Name + ": " + count(capacity[i+1])})
+		legend = append(legend, legendEntry{classOf(i), a.Name + ": " + l.Count(capacity[i+1])})
 	}
-	e.Map, err = req.newSeatMap(spec, layout, func(seat holdfast.SeatIndex) seatLook {
-		_, marked := slices.BinarySearch(e.Marked, seat)
+	legend = append(legend, legendEntry{"taken", l.Text("Sold or in a basket")})
+	seats, err := req.newSeatMap(spec, spec.FreshLayout(), func(seat holdfast.SeatIndex) (look seatLook) {
+		_, look.Marked = slices.BinarySearch(form.Marked, seat)
 		if a := of[seat]; a != holdfast.Public {
-			return seatLook{classOf(int(a) - 1), spec.AllocationName(a), marked, a == spec.Accessible.Allocation}
+			look.Class = classOf(int(a) - 1)
+			look.Note = spec.AllocationName(a)
+			look.Disabled = a == spec.Accessible.Allocation
 		}
-		return seatLook{Marked: marked}
+		if isTaken(form.SeatState(req.Event.Name, seat)) && !look.Marked {
+			look.Note = l.Text("Sold or in a basket")
+			look.Disabled = true
+		}
+		return look
 	})
-	return err
+	return legend, seats, err
 }
 
 // milestone is a point of the sale's timeline, with what holds from then on. Class is wait, codes, open, gap or show.
@@ -90,35 +104,36 @@ var audienceTexts = map[eventspec.Audience]string{
 	eventspec.ForAttendees: "Earlier attendees",
 }
 
-func timeline(spec *eventspec.Spec) (all []milestone) {
+func timeline(spec *eventspec.Spec, l *locale.Locale) (all []milestone) {
 	add := func(ms int64, class, title, note string) {
 		if ms != 0 {
-			all = append(all,
-				milestone{class, timezone.In(ms, spec.TimeZone.Name).Format("Mon 2 Jan 2006, 15:04"), title, note})
+			when := l.Translate(timezone.In(ms, spec.TimeZone.Name).Format("Mon 2 Jan 2006, 15:04"))
+			all = append(all, milestone{class, when, title, note})
 		}
 	}
-	add(spec.Queue.OpensMs, "wait", "Waiting room", "")
-	add(spec.Queue.SaleMs, "open", "On sale", "Everyone")
+	add(spec.Queue.OpensMs, "wait", l.Text("Waiting room"), "")
+	add(spec.Queue.SaleMs, "open", l.Text("On sale"), l.Text("Everyone"))
 	for i, p := range spec.Phases {
 		if p.WaitingRoom {
-			add(p.BeginsMs(), "wait", "Waiting room", "")
+			add(p.BeginsMs(), "wait", l.Text("Waiting room"), "")
 		}
 		class := "codes"
 		if p.Audience == eventspec.ForEveryone {
 			class = "open"
 		}
+		audience := l.Text(audienceTexts[p.Audience])
 		if p.IsBallot() {
-			add(p.Opens.UnixMs, "wait", p.Name, "Entries: "+strings.ToLower(audienceTexts[p.Audience]))
-			add(p.Ballot.Closes.UnixMs, class, "Entries close", "The draw, then winners pay")
+			add(p.Opens.UnixMs, "wait", p.Name, l.Text("Ballot")+" · "+audience)
+			add(p.Ballot.Closes.UnixMs, class, l.Text("Entries close"), l.Text("The draw, then winners pay"))
 		} else {
-			add(p.Opens.UnixMs, class, p.Name, audienceTexts[p.Audience])
+			add(p.Opens.UnixMs, class, p.Name, audience)
 		}
 		if i+1 == len(spec.Phases) || p.Closes.UnixMs < spec.Phases[i+1].BeginsMs() {
-			add(p.Closes.UnixMs, "gap", "Not on sale", "")
+			add(p.Closes.UnixMs, "gap", l.Text("Not on sale"), "")
 		}
 	}
 	if all != nil {
-		add(spec.Details.Starts.UnixMs, "show", "The event", "")
+		add(spec.Details.Starts.UnixMs, "show", l.Text("The event"), "")
 	}
 	return all
 }

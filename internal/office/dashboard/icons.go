@@ -21,5 +21,6 @@ const (
 	iconRepeat   icon = "M4 11V7h15l-3-3m4 9v4H5l3 3"
 	iconScan     icon = "M4 8V4h4m8 0h4v4m0 8v4h-4m-8 0H4v-4M8 12l3 3 5-6"
 	iconSliders  icon = "M4 7h16M4 17h16M9 4v6m6 4v6"
+	iconTag      icon = "M4 4h7l9 9-7 7-9-9zM8.5 8.5h.01"
 	iconTicket   icon = "M3 6h18v4a2 2 0 0 0 0 4v4H3v-4a2 2 0 0 0 0-4zM14 6v2m0 3v2m0 3v2"
 )

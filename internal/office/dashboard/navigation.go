@@ -65,6 +65,7 @@ var datePages = []menuItem{
 		{Text: "Cash report", path: "/sell/cash-report", roles: organizer.CashReportReaders},
 	}},
 	{Text: "Sale controls", Icon: iconSliders, path: "/controls", roles: seatManagers, Below: []menuItem{
+		{Text: "Block seats", path: blockPath, roles: seatManagers},
 		{Text: "Rehearsals (load tests)", path: "/rehearsals", roles: figureReaders},
 	}},
 	{Text: "Postpone or cancel", Icon: iconClock, path: "/date", roles: owners},
@@ -135,7 +136,7 @@ func (req *request) showMenu(season *holdfast.EventSummary) []menuItem {
 	if season != nil && req.MayReadOrders() {
 		items = append(items, menuItem{Text: "Renewal", Icon: iconRepeat, path: "/events/" + season.Name + renewalPath})
 	}
-	return append(items, req.eventItems([]menuItem{req.editorItem("Edit show")})...)
+	return append(items, req.eventItems(req.editorItems("Edit show"))...)
 }
 
 // dateMenu returns the pages of the event itself. season is as for showMenu.
@@ -143,7 +144,7 @@ func (req *request) dateMenu(season *holdfast.EventSummary) []menuItem {
 	pages := slices.Clone(datePages)
 	switch {
 	case !req.IsShow():
-		pages = append(pages, req.editorItem("Edit event"))
+		pages = append(pages, req.editorItems("Edit event")...)
 	case !req.Event.Spec.IsSeason():
 		pages = append(pages, menuItem{Text: "Edit this date", Icon: iconPencil, path: oneDatePath, roles: owners})
 	}
@@ -164,14 +165,19 @@ func (req *request) dateMenu(season *holdfast.EventSummary) []menuItem {
 	return items
 }
 
-// editorItem returns the editor with its steps, and then its tools.
-func (req *request) editorItem(text string) menuItem {
+// editorItems returns the editor with its steps, and then its tools. Once the event is published, changing a price is a daily
+// job, so that step comes before the editor.
+func (req *request) editorItems(text string) (items []menuItem) {
 	editor := menuItem{Text: text, Icon: iconPencil, path: editPath, roles: owners}
 	add := func(text, step string) {
 		editor.Below = append(editor.Below, menuItem{Text: text, path: editPath + "/" + step, roles: owners})
 	}
 	for _, step := range eventform.Steps {
-		add(step.Title, step.Path)
+		if step == eventform.Prices && !req.IsDraft() {
+			items = append(items, menuItem{Text: step.Title, Icon: iconTag, path: editPath + "/" + step.Path, roles: owners})
+		} else {
+			add(step.Title, step.Path)
+		}
 	}
 	if req.IsDraft() {
 		add("Publish", "publish")
@@ -187,7 +193,7 @@ func (req *request) editorItem(text string) menuItem {
 	add(eventform.Website.Title, eventform.Website.Path)
 	add("Repeat or copy", "copy")
 	add("Event file", "file")
-	return editor
+	return append(items, editor)
 }
 
 // eventItems returns those of an event's pages that it has, and that the user may open. If a page is left out, the ones

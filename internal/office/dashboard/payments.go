@@ -9,6 +9,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
@@ -30,12 +32,16 @@ func (d *Dashboard) paymentsPage(req *request) error {
 		Permissions: d.Provider.Permissions,
 		Events:      d.Provider.WebhookEvents,
 	}
+	var methods []settingsOption
+	for _, method := range eventform.PaymentMethods("", locale.English) {
+		methods = append(methods, settingsOption{Value: method.Value, Text: method.Text})
+	}
 	page.Inputs = []*settingsInput{
 		{Name: "secret_key", Label: "Restricted key", Control: "password", Example: "rk_…"},
 		{Name: "webhook_secrets", Label: "Webhook signing secret", Control: "password", Example: "whsec_…"},
 		{Name: "publishable_key", Label: "Publishable key", Example: "pk_…"},
-		{Name: "methods", Label: "Payment methods", Example: "card, paypal, ideal",
-			Hint: "Use Stripe's names, and enable them in Stripe first. Leave blank for cards, Apple Pay and Google Pay."},
+		{Name: "methods", Label: "Payment methods", Control: "ticks", Options: methods,
+			Hint: "Enable them in Stripe first. With none ticked, buyers pay by card, Apple Pay or Google Pay."},
 		{Name: "requests_per_second", Label: "Requests per second", Control: "numeric",
 			Hint: "Only if Stripe has raised your limit of 100."},
 	}
@@ -61,7 +67,9 @@ func (d *Dashboard) paymentsPage(req *request) error {
 // changePayments does what the form asks for. It returns a notice, or "" if the page shows the result.
 func (d *Dashboard) changePayments(req *request, page *paymentsPage) (string, error) {
 	value := func(name string) string { return strings.TrimSpace(req.PostFormValue(name)) }
-	words := func(name string) []string { return strings.Fields(strings.ReplaceAll(value(name), ",", " ")) }
+	words := func(name string) []string {
+		return strings.Fields(strings.ReplaceAll(strings.Join(req.PostForm[name], " "), ",", " "))
+	}
 	switch value("action") {
 	case "check":
 		result, err := organizer.RunPaymentSelftest.Call(req.Context(), req.caller(),
@@ -88,6 +96,11 @@ func (d *Dashboard) changePayments(req *request, page *paymentsPage) (string, er
 		Methods:           words("methods"),
 		RequestsPerSecond: uint32(rate),
 	})
+}
+
+// MethodName returns the name of one of the provider's payment methods.
+func (req *request) MethodName(method string) string {
+	return eventform.MethodName(method, req.Locale())
 }
 
 // AccountName returns what pages call a payment account. The end of its id tells two accounts of an organization apart.

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
@@ -22,13 +23,23 @@ import (
 
 // checkSteps has the step that corrects the problem of a check.
 var checkSteps = map[string]*eventform.Step{"description": eventform.Details, "prices": eventform.Prices,
-	"payment account": eventform.Prices, "access codes": eventform.Codes, "times": eventform.Phases,
-	organizer.TaxCheck: eventform.Prices, "receipts": eventform.Prices, organizer.BallotCheck: eventform.Phases,
+	"payment account": eventform.Payment, "access codes": eventform.Codes, "times": eventform.Phases,
+	organizer.TaxCheck: eventform.Payment, "receipts": eventform.Payment, organizer.BallotCheck: eventform.Phases,
 	"quantities": eventform.Prices, "wheelchair spaces": eventform.Seats, "seating plan": eventform.Seats, "other dates": eventform.Details}
 
 type check struct {
 	Check, Problem, Warning string
 	Step                    *eventform.Step // may be nil
+}
+
+func (c check) severity() int {
+	switch {
+	case c.Problem != "":
+		return 2
+	case c.Warning != "":
+		return 1
+	}
+	return 0
 }
 
 // OpensManually reports whether the sale has not opened, and has no schedule that would open it.
@@ -55,7 +66,7 @@ func (d *Dashboard) publishPage(req *request) error {
 		NoTax       string // the warning beside the button that publishes
 		SeatingPlan *seatingPlanPreview
 		Timeline    []milestone
-	}{SeatingPlan: previewSeatingPlan(&written), Timeline: timeline(&written)}
+	}{SeatingPlan: previewSeatingPlan(&written, req.Locale()), Timeline: timeline(&written, req.Locale())}
 	for _, r := range checks.Checks {
 		if r.Skipped && r.Problem == "" {
 			continue // the operator's checks
@@ -66,7 +77,7 @@ func (d *Dashboard) publishPage(req *request) error {
 		if r.Check == "description" && r.Problem != "" {
 			var labels []string
 			for _, field := range req.Event.Spec.MissingFields() {
-				labels = append(labels, "“"+eventform.Label(field)+"”")
+				labels = append(labels, "“"+eventform.Label(field, req.Locale())+"”")
 			}
 			r.Problem = "buyers need to know " + strings.Join(labels, ", ")
 		}
@@ -82,6 +93,7 @@ func (d *Dashboard) publishPage(req *request) error {
 		}
 		page.Checks = append(page.Checks, check{r.Check, r.Problem, r.Warning, step})
 	}
+	slices.SortStableFunc(page.Checks, func(a, b check) int { return b.severity() - a.severity() })
 	return req.render("publish", page)
 }
 
@@ -101,7 +113,7 @@ func (d *Dashboard) publish(req *request) error {
 	case err != nil:
 		field, message := req.objection(err)
 		return req.redirect("/edit/publish", notice{Failed: true,
-			Text: "Not done. " + eventinfo.Capitalize(strings.TrimPrefix(eventform.Label(field)+": "+message, ": ")) + "."})
+			Text: "Not done. " + eventinfo.Capitalize(strings.TrimPrefix(eventform.Label(field, locale.English)+": "+message, ": ")) + "."})
 	case e.Sale == holdfast.SaleOpen.String() && slices.ContainsFunc(e.Phases, isOpenBallot):
 		return req.redirectWithSuccess("/edit/publish", "The event is published. Follow its ballot under Overview › Ballot.")
 	case e.Sale == holdfast.SaleOpen.String():

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
@@ -26,7 +27,7 @@ func planOf(sections, rows int, seats uint16) *eventspec.Spec {
 
 func TestALargePlanShowsEverySecondSeatOfEverySecondRow(t *testing.T) {
 	for rows, want := range map[int]int{dotsMax / 100: dotsMax, dotsMax/100 + 1: dotsMax/4 + 50} {
-		if got := strings.Count(strings.Join(previewSeatingPlan(planOf(1, rows, 100)).Dots(), ""), "h0"); got != want {
+		if got := strings.Count(strings.Join(previewSeatingPlan(planOf(1, rows, 100), locale.English).Dots(), ""), "h0"); got != want {
 			t.Errorf("%d rows of 100 seats have %d dots, want %d", rows, got, want)
 		}
 	}

@@ -31,7 +31,8 @@ func standingSections(spec *eventspec.Spec) (sections []holdfast.SectionIndex) {
 func standingColumns(f *Form) (all []field) {
 	for _, section := range standingSections(f.spec) {
 		name := f.spec.Sections[section].Name
-		all = append(all, field{key: standingKey + url.PathEscape(name), label: "Quantity in " + name, kind: number,
+		all = append(all, field{key: standingKey + url.PathEscape(name), label: "Quantity in {name}", kind: number,
+			names: []string{"name", name},
 			get: func(f *Form, entry object) string {
 				first, _ := f.spec.FreshLayout().Unit(eventspec.SeatLocation{Section: section})
 				tickets := 0
@@ -55,19 +56,23 @@ func (f *Form) SeatingPlanDigest() string {
 
 func (f *Form) readTarget(posted url.Values) {
 	f.Target = posted.Get("target")
-	if len(f.Marked) > 0 && posted.Get("seating") != f.SeatingPlanDigest() {
+	f.checkSeatingPlan(posted.Get("seating"))
+}
+
+func (f *Form) checkSeatingPlan(digest string) {
+	if len(f.Marked) > 0 && digest != f.SeatingPlanDigest() {
 		f.Marked = nil
-		f.Fail("", "a colleague has just changed the seating plan: select the seats again")
+		f.fail("", f.l.Text("a colleague has just changed the seating plan: select the seats again"))
 	}
 }
 
 // Targets returns the choices for Target.
 func (f *Form) Targets() (all []Option) {
 	for _, id := range f.rows["allocations"] {
-		name := cmp.Or(f.typed[rowName("allocations", id)+".name"], "The new allocation")
+		name := cmp.Or(f.typed[rowName("allocations", id)+".name"], f.l.Text("The new allocation"))
 		all = append(all, Option{Value: id, Text: name, Chosen: id == f.Target})
 	}
-	return append(all, Option{Text: "Public sale", Chosen: f.Target == "" && len(f.Marked) > 0})
+	return append(all, Option{Text: f.l.Text("Public sale"), Chosen: f.Target == "" && len(f.Marked) > 0})
 }
 
 // SetSeats tells the form which tickets of a date are available, so that an allocation gets and gives back only those. states
@@ -142,6 +147,25 @@ func (f *Form) SetHeld(allocation string, tickets int) {
 	}
 }
 
+// MoveSeats makes the form give seats of the opened date, and of no other, to the allocation of this name, or to public sale if
+// that is empty. digest is the SeatingPlanDigest of the map on which they were marked.
+func (f *Form) MoveSeats(seats []holdfast.SeatIndex, allocation, digest string) {
+	f.Marked = seats
+	f.checkSeatingPlan(digest)
+	f.TickOnlyOpened()
+	at := slices.Index(f.stored.names("allocations"), allocation)
+	if at >= 0 {
+		f.Target = f.rows["allocations"][at]
+	} else if allocation != "" {
+		f.fail("", f.l.Text("there is no such allocation"))
+	}
+}
+
+// SeatState returns what SetSeats has said about a numbered seat of Spec on a date.
+func (f *Form) SeatState(date string, seat holdfast.SeatIndex) holdfast.SeatState {
+	return ticketPool{states: f.seats[date].states}.state(seat)
+}
+
 type heldChange struct {
 	allocation string
 	tickets    int
@@ -174,7 +198,7 @@ func allocate(f *Form, file *eventfile.File) {
 		d := &show.Dates[i]
 		wanted[i] = show.AllocationsOn(d)
 		if slices.Contains(chosen, d.Name) {
-			wanted[i] = change.on(wanted[i], f.seats[d.Name], " on "+f.labelOf(d))
+			wanted[i] = change.on(wanted[i], f.seats[d.Name], " "+f.l.Text("on {date}", "date", f.labelOf(d)))
 		}
 	}
 	if len(chosen) == len(show.Dates) && f.held == nil && !f.Failed() {
@@ -219,7 +243,7 @@ func (c allocationChange) on(before []holdfast.AllocationIndex, seats dateSeats,
 	pool := ticketPool{of: slices.Clone(before), states: c.statesIn(seats, before)}
 	target := c.indexOf(c.Target)
 	if len(c.Marked) > 0 && c.Target != "" && target == holdfast.Public && !c.Failed() {
-		c.Fail("", "name the allocation that gets the selected seats, or choose another one")
+		c.fail("", c.l.Text("name the allocation that gets the selected seats, or choose another one"))
 	}
 	for _, seat := range c.Marked {
 		isAccessible := pool.of[seat] != holdfast.Public && pool.of[seat] == c.spec.Accessible.Allocation
@@ -263,7 +287,7 @@ func (c allocationChange) resizeIn(pool ticketPool, section holdfast.SectionInde
 			want, err := strconv.Atoi(cmp.Or(c.typed[name], "0"))
 			a := c.indexOf(id)
 			if err != nil || want < 0 {
-				c.Fail(name, "give a whole number")
+				c.fail(name, c.l.Text("give a whole number"))
 				continue
 			}
 			if a == holdfast.Public || c.typed[name] == c.saved[name] {
@@ -272,11 +296,13 @@ func (c allocationChange) resizeIn(pool ticketPool, section holdfast.SectionInde
 			switch have := pool.count(tickets, a); {
 			case grows && want > have:
 				if got := pool.move(tickets, holdfast.Public, a, want-have); got < want-have {
-					c.Fail(name, fmt.Sprintf("only %d more tickets are available%s, so it can have %d", got, where, have+got))
+					c.fail(name, c.l.Text("only {count} more tickets are available{where}, so it can have {most}",
+						"count", strconv.Itoa(got), "most", strconv.Itoa(have+got), "where", where))
 				}
 			case !grows && want < have:
 				if given := pool.move(tickets, a, holdfast.Public, have-want); given < have-want {
-					c.Fail(name, fmt.Sprintf("%d of its tickets are issued, in baskets or blocked%s", have-given, where))
+					c.fail(name, c.l.Text("{count} of its tickets are issued, in baskets or blocked{where}",
+						"count", strconv.Itoa(have-given), "where", where))
 				}
 			}
 		}
@@ -288,7 +314,7 @@ func (c allocationChange) resizeIn(pool ticketPool, section holdfast.SectionInde
 func (c allocationChange) setHeld(pool ticketPool) {
 	a := c.named(c.held.allocation)
 	if a == holdfast.Public || a == c.spec.Accessible.Allocation {
-		c.Fail("", "there is no such allocation")
+		c.fail("", c.l.Text("there is no such allocation"))
 		return
 	}
 	var unsold, planned []holdfast.SeatIndex
@@ -317,10 +343,11 @@ func (c allocationChange) setHeld(pool ticketPool) {
 	for _, tickets := range sources {
 		missing -= pool.move(tickets, holdfast.Public, a, missing)
 	}
+	most := strconv.Itoa(c.held.tickets - missing)
 	if missing > 0 && c.spec.HasSeats() {
-		c.Fail("", fmt.Sprintf("it can hold %d without further seats: choose those on the seat map", c.held.tickets-missing))
+		c.fail("", c.l.Text("it can hold {count} without further seats: choose those on the seat map", "count", most))
 	} else if missing > 0 {
-		c.Fail("", fmt.Sprintf("it can hold %d, because no more tickets are available", c.held.tickets-missing))
+		c.fail("", c.l.Text("it can hold {count}, because no more tickets are available", "count", most))
 	}
 }
 

@@ -8,13 +8,14 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
-const (
-	ballotKey = "ballot"
+const ballotKey = "ballot"
 
-	publicRandomness = "Public lottery (verifiable)"
-	ownRandomness    = "Internal lottery"
+var (
+	publicRandomness = locale.Message("Public lottery (verifiable)")
+	ownRandomness    = locale.Message("Internal lottery")
 )
 
 var ballotFields = []field{

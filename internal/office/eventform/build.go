@@ -48,12 +48,12 @@ func (f *Form) Build() (eventfile.File, bool) {
 			row := name[:strings.LastIndex(name, "]")+1]
 			switch {
 			case name == "" && len(earlier) == 0:
-				f.Fail("", Label(nameEntries(e.Field, written))+": "+e.Message)
+				f.fail("", Label(nameEntries(e.Field, written), f.l)+": "+f.l.Translate(e.Message))
 			case name == "": // it may be the result of leaving something out
 			case earlier[name] || name == row && hasPrefix(earlier, row):
 				skipped[row] = true
 			default:
-				f.Fail(name, messageAtInput(e))
+				f.fail(name, f.messageAtInput(e))
 				skipped[name] = true
 			}
 		}
@@ -67,18 +67,18 @@ func (f *Form) Build() (eventfile.File, bool) {
 
 // messageAtInput returns what a form says at the input of an error. A form has no fields that could be missing, and
 // often only one way to write what a file can say in two.
-func messageAtInput(e *eventfile.FieldError) string {
+func (f *Form) messageAtInput(e *eventfile.FieldError) string {
 	var first string
 	if len(e.OneOf) > 0 {
 		first = e.OneOf[0]
 	}
 	switch {
 	case e.Missing, first == "name", first == "price", first == "code":
-		return "fill this in"
+		return f.l.Text("fill this in")
 	case first == "until":
-		return "give a date, a number of seats, or both"
+		return f.l.Text("give a date, a number of seats, or both")
 	}
-	return e.Message
+	return f.l.Translate(e.Message)
 }
 
 func hasPrefix(names map[string]bool, prefix string) bool {
@@ -292,7 +292,7 @@ func (f *Form) FailAt(path, message string) {
 	} else if path == "" {
 		f.Fail("", message)
 	} else {
-		f.Fail("", Label(position.ReplaceAllString(path, ""))+": "+message)
+		f.fail("", Label(position.ReplaceAllString(path, ""), f.l)+": "+f.l.Translate(message))
 	}
 }
 

@@ -144,6 +144,7 @@ var controls = map[string]map[string]control{
 		"Account":                     of("checkout.account", typed("First", "acct_one"), typed("Second", "acct_two")),
 		"Mode": of("checkout.mode",
 			typed("Test (no real payments)", "test"), typed("Live", "live")),
+		"Payment methods":                 choice("checkout.methods", map[string]any{"Card": "card", "PayPal": "paypal", "Link": "link"}),
 		"Staff can sell by invoice":       box("checkout.invoices"),
 		"Buyers can pay by bank transfer": box("checkout.bank_transfer"),
 		"Working days to transfer":        count("checkout.bank_transfer_days", 3),

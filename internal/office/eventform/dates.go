@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,13 +17,14 @@ import (
 // Dates is the step for the table of dates, and for a fixture list that fills it.
 var Dates = &Step{Path: "dates", Title: "Dates", prepare: listOwnDate, edit: editDates, groups: []group{
 	{
-		title:   "Dates",
-		list:    "dates",
-		add:     "Add a date",
-		sortBy:  "day",
-		isTable: true,
-		shown:   (*Form).CanHaveDates,
-		intro:   "Each date has its own seats. Leave a time blank while it is to be announced.",
+		title:    "Dates",
+		list:     "dates",
+		add:      "Add a date",
+		sortBy:   "day",
+		layout:   DateTable,
+		describe: (*Form).describeDate,
+		shown:    (*Form).CanHaveDates,
+		intro:    "Each date has its own seats. Leave a time blank while it is to be announced.",
 		fields: []field{
 			{key: "day", label: "Day", kind: day, get: func(f *Form, date object) string { return f.fixtureOf(date).Day }},
 			{key: "time", label: "Time", kind: clock, get: func(f *Form, date object) string { return f.fixtureOf(date).Clock }},
@@ -71,7 +73,7 @@ func classOptions(f *Form) []Option {
 			names = append(names, name)
 		}
 	}
-	return optionsOf("None", names, strings.Clone)
+	return optionsOf(f.l.Text("None"), names, strings.Clone)
 }
 
 // listOwnDate makes the times of a single event a date with the event's name.
@@ -117,7 +119,7 @@ func editDates(f *Form, file object) {
 	case !isShow(f) && len(dates) > 0:
 		f.keepEventName(file)
 	case isShow(f) && len(dates) == 0 && len(f.skipped) == 0:
-		f.Fail("", "keep at least one date, or delete the draft on the Publish page")
+		f.fail("", f.l.Text("keep at least one date, or delete the draft on the Publish page"))
 	}
 }
 
@@ -132,7 +134,7 @@ func (f *Form) writeTimes(date object, path string) {
 	f.written[path+".ends"] = row + ".day"
 	f.written[path+".doors"] = row + ".doors"
 	if typed.Day == "" && (typed.Clock != "" || typed.Doors != f.saved[row+".doors"] && typed.Doors != "") {
-		f.Fail(row+".day", "fill this in")
+		f.fail(row+".day", f.l.Text("fill this in"))
 		typed.Clock = ""
 	}
 	if f.skipped[row+".doors"] {
@@ -155,17 +157,18 @@ func addPriceClasses(f *Form, file object) {
 		}
 		input := f.written[fmt.Sprintf("dates[%d].%s", i, classKey)]
 		if len(classes) == eventspec.PriceClassesMax {
-			f.Fail(input, fmt.Sprintf("a show can have %d price classes: choose one of those", eventspec.PriceClassesMax))
+			f.fail(input, f.l.Text("a show can have {count} price classes: choose one of those", "count", strconv.Itoa(eventspec.PriceClassesMax)))
 			delete(date, classKey)
 			continue
 		}
 		f.written[fmt.Sprintf("price_classes[%d]", len(classes))] = input
 		classes = append(classes, object{"name": name})
 		file["price_classes"] = classes
-		added = append(added, "“"+name+"”")
+		added = append(added, f.l.Text("“{name}”", "name", name))
 	}
 	if len(added) > 0 {
-		f.note("new price classes have the show's prices until you set theirs under Prices: " + strings.Join(added, ", "))
+		f.note(f.l.Text("new price classes have the show's prices until you set theirs under Prices: {names}",
+			"names", strings.Join(added, ", ")))
 	}
 }
 
@@ -192,17 +195,16 @@ func (f *Form) keepEventName(file object) {
 func (f *Form) describeDate(out *Row, r row) {
 	typed := f.typedFixture(r.name)
 	if day, err := time.Parse(time.DateOnly, typed.Day); err == nil {
-		out.Title = strings.TrimSpace(day.Format("Mon 2 Jan 2006") + " " + typed.Clock)
+		out.Title = strings.TrimSpace(f.l.Translate(day.Format("Mon 2 Jan 2006")) + " " + typed.Clock)
 	}
 	out.order = cmp.Or(typed.Day, "last") + typed.Clock
 	out.Name = r.entry.text("name")
-	out.IsChanged = slices.ContainsFunc(r.fields, func(x field) bool { return f.typed[r.prefix+x.key] != f.saved[r.prefix+x.key] })
 	var own []string
 	if venue := (eventspec.Venue{Name: r.entry.text("venue.name"), City: r.entry.text("venue.city")}).ShortName(); venue != "" {
 		own = append(own, venue)
 	}
 	if slices.ContainsFunc(priceKeys, func(key string) bool { return r.entry[key] != nil }) {
-		own = append(own, "Own prices")
+		own = append(own, f.l.Text("Own prices"))
 	}
-	out.Summary = strings.Join(own, " · ")
+	out.Note = strings.Join(own, " · ")
 }

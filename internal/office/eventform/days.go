@@ -15,32 +15,33 @@ var days = group{
 	list:   "days",
 	add:    "Add a day",
 	sortBy: "starts",
+	layout: Table,
 	refs:   []string{"tiers.*.days.*", "add_ons.*.days.*"},
 	shown:  func(f *Form) bool { return !isShow(f) },
 	intro: "The festival lasts from its first day to its last. A ticket is valid for one entry on each of its days, which you choose " +
 		"under Prices. A day can end after midnight. Day tickets and passes share its capacity.",
 	fields: []field{
-		{key: "name", label: "Name", width: 2, example: "Friday", standIn: anyName},
-		{key: "starts", label: "Starts", kind: dateTime, width: 4},
-		{key: "ends", label: "Ends", kind: dateTime, width: 4},
-		{key: "capacity", label: "Capacity", kind: number, width: 2, example: "No limit"},
+		{key: "name", label: "Name", example: "Friday", standIn: anyName},
+		{key: "starts", label: "Starts", kind: dateTime},
+		{key: "ends", label: "Ends", kind: dateTime},
+		{key: "capacity", label: "Capacity", kind: number, example: "No limit"},
 	},
 }
 
-func daysField(hint string) field {
-	return field{key: "days", label: "Days", kind: ticks, hint: hint, shown: eventHas("days"),
-		options: func(f *Form) []Option { return namesOf("days", "")(f)[1:] }}
-}
+var daysOfAddOn = field{key: "days", label: "Days", kind: ticks, shown: eventHas("days"),
+	hint:    "Redeemable once on each ticked day, or once in total if none is ticked.",
+	options: func(f *Form) []Option { return namesOf("days", "")(f)[1:] }}
 
 var entrances = group{
 	title:  "Entrances",
 	folded: true,
 	list:   "entrances",
 	add:    "Add an entrance",
+	layout: Table,
 	intro:  "Door staff choose one on their scanners. Without any, they type a name.",
 	fields: []field{
 		name,
-		{key: "admits", label: "Restricted to", kind: ticks, width: 8, hint: "Leave unticked to accept all tickets and no add-ons.",
+		{key: "admits", label: "Restricted to", kind: ticks, hint: "Leave unticked to accept all tickets and no add-ons.",
 			options: func(f *Form) []Option {
 				return slices.Concat(namesOf("tiers", "")(f)[1:], namesOf("add_ons", "")(f)[1:])
 			}},
@@ -71,8 +72,8 @@ func dropRemovedDays(f *Form, file object) {
 		named, _ := kind["days"].([]any)
 		kept := slices.DeleteFunc(slices.Clone(named), func(day any) bool { return !slices.Contains(left, fmt.Sprint(day)) })
 		if len(kept) == 0 && len(named) > 0 && len(f.skipped) == 0 {
-			f.Fail("", fmt.Sprintf("“%s” is only for a day that you remove: refund and remove it first, or give it another day",
-				kind.text("name")))
+			f.fail("", f.l.Text("“{name}” is only for a day that you remove: refund and remove it first, or give it another day",
+				"name", kind.text("name")))
 		}
 		if len(named) > 0 {
 			kind.set([]string{"days"}, kept)

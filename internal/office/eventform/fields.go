@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/slug"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
@@ -155,7 +156,7 @@ func (k kind) parse(s string) any {
 		return s + "m"
 	case k == hours && err == nil:
 		return s + "h"
-	case k == price, k == percent:
+	case k.isDecimal():
 		return Decimal(s)
 	case k == dateTime, k == saleTime:
 		return strings.Replace(s, "T", " ", 1)
@@ -181,8 +182,33 @@ func (k kind) parse(s string) any {
 	return s
 }
 
+func (k kind) isDecimal() bool { return k == price || k == percent }
+
+var decimalPoint = regexp.MustCompile(`^\d+\.\d\d?$`)
+
+// shown returns a field's value as the reader writes it.
+func (f *Form) shown(x field, value string) string {
+	if x.kind.isDecimal() {
+		return decimalIn(f.l, value)
+	}
+	return value
+}
+
+// decimalIn is the inverse of Decimal.
+func decimalIn(l *locale.Locale, number string) string {
+	if decimalPoint.MatchString(number) {
+		return l.Translate(number)
+	}
+	return number
+}
+
 // Decimal returns an amount or a percentage that someone typed, with a point for a decimal comma.
-func Decimal(typed string) string { return decimalComma.ReplaceAllString(typed, "$1.$2") }
+func Decimal(typed string) string {
+	if strings.Contains(typed, ",") && strings.Contains(typed, ".") { // one of them separates the thousands
+		return locale.PlainDecimal(typed)
+	}
+	return decimalComma.ReplaceAllString(typed, "$1.$2")
+}
 
 func inMinutes(ms int64) string { return strconv.FormatInt(ms/60_000, 10) }
 
@@ -194,9 +220,9 @@ type Option struct {
 
 // options returns fixed options, from pairs of a value and its text.
 func options(pairs ...string) func(*Form) []Option {
-	return func(*Form) (all []Option) {
+	return func(f *Form) (all []Option) {
 		for pair := range slices.Chunk(pairs, 2) {
-			all = append(all, Option{Value: pair[0], Text: pair[1]})
+			all = append(all, Option{Value: pair[0], Text: f.l.Text(pair[1])})
 		}
 		return all
 	}
@@ -215,7 +241,11 @@ var zoneNames = sync.OnceValue(func() []string {
 	return slices.DeleteFunc(timezone.Names(), func(name string) bool { return !place.MatchString(name) })
 })
 
-func zones(*Form) []Option { return TimeZones() }
+func zones(f *Form) []Option {
+	all := TimeZones()
+	all[0].Text = f.l.Text("Choose…")
+	return all
+}
 
 // TimeZones returns the choices for a time zone, after an empty one.
 func TimeZones() []Option {
@@ -235,14 +265,14 @@ var currencyCodes = sync.OnceValue(func() []string {
 
 func currencies(*Form) []Option { return optionsOf("", currencyCodes(), strings.ToUpper)[1:] }
 
-func accounts(f *Form) []Option { return append([]Option{{Text: "None"}}, f.Accounts...) }
+func accounts(f *Form) []Option { return append([]Option{{Text: f.l.Text("None")}}, f.Accounts...) }
 
 func namesOf(list, none string) func(*Form) []Option {
-	return func(f *Form) []Option { return optionsOf(none, f.stored.names(list), strings.Clone) }
+	return func(f *Form) []Option { return optionsOf(f.l.Text(none), f.stored.names(list), strings.Clone) }
 }
 
 func allocationNames(f *Form) []Option {
-	return append([]Option{{Value: "public", Text: "Public seats"}}, namesOf("allocations", "")(f)[1:]...)
+	return append([]Option{{Value: "public", Text: f.l.Text("Public seats")}}, namesOf("allocations", "")(f)[1:]...)
 }
 
 func isNew(_ *Form, entry object) bool { return entry == nil }
@@ -263,9 +293,11 @@ func always(value string) func(*Form, object) string {
 	return func(*Form, object) string { return value }
 }
 
-func endOfHash(_ *Form, entry object) string {
-	hash := entry.text("hash")
-	return "Hidden (…" + hash[max(len(hash)-4, 0):] + ")"
+func endOfHash(f *Form, entry object) string { return hiddenCode(entry.text("hash"), f.l) }
+
+// hiddenCode returns what pages call a promo code of which only the hash is stored.
+func hiddenCode(hash string, l *locale.Locale) string {
+	return l.Text("Hidden (…{end})", "end", hash[max(len(hash)-4, 0):])
 }
 
 // fromTitle returns a name for a new event. If another event has the title's name, it adds the date.
@@ -289,23 +321,22 @@ func ShortName(typed string) string {
 // priceColumns returns a price for each price type that the form has, saved or not. The first type keeps its column while
 // it is being removed, so that no other column changes its meaning: see promoteFirstType.
 func priceColumns(f *Form) []field {
-	all := []field{{key: "price", label: "Price", kind: price, width: 2, standIn: "0"}}
+	all := []field{{key: "price", label: "Price", kind: price, standIn: "0"}}
 	for i, id := range f.rows["price_types"] {
 		row := rowName("price_types", id)
-		label := cmp.Or(f.typed[row+".name"], "New price type")
+		names := []string{"name", cmp.Or(f.typed[row+".name"], f.l.Text("New price type"))}
 		if i == 0 {
-			all[0].label = label
+			all[0].label = onlyName
+			all[0].names = names
 		} else if f.typed[row+removeKey] == "" && len(all) <= eventspec.PriceTypesMax {
-			all = append(all, field{key: typePrices + id, label: label, kind: price, width: 2, example: "Same"})
-		}
-	}
-	if len(all) < 3 {
-		for i := range all {
-			all[i].width = 4
+			all = append(all, field{key: typePrices + id, label: onlyName, names: names, kind: price, example: "Same"})
 		}
 	}
 	return all
 }
+
+// onlyName is the label of a field that is called by a user's name.
+const onlyName = "{name}"
 
 // promoteFirstType makes the prices of the first price type the normal ones. It has its own only if the type before it
 // was just removed.

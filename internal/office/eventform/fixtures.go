@@ -4,8 +4,8 @@ package eventform
 
 import (
 	"errors"
-	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,7 +21,7 @@ const (
 	fixturesTeamKey  = "fixtures.team"
 )
 
-var fixtureList = group{title: "Paste a fixture list", button: "Read the list", shown: (*Form).CanHaveDates,
+var fixtureList = group{title: "Paste a fixture list", button: "Read the list", folded: true, shown: (*Form).CanHaveDates,
 	intro: "Copy the dates from a spreadsheet or from your league's page. They fill the table, where you check them before you save. " +
 		"A newer list updates the dates that you have.",
 	fields: []field{
@@ -64,7 +64,11 @@ func (f *Form) ReadFixtures(source FixtureSource) (sentences []string) {
 		return nil
 	}
 	f.Clear(FixturesKey)
-	return append(f.mergeFixtures(&list), list.Notes...)
+	sentences = f.mergeFixtures(&list)
+	for _, note := range list.Notes {
+		sentences = append(sentences, f.l.Translate(note))
+	}
+	return sentences
 }
 
 func (f *Form) failFixtures(err error) {
@@ -73,7 +77,7 @@ func (f *Form) failFixtures(err error) {
 		f.Fail(fixturesTeamKey, err.Error())
 	case errors.Is(err, fixturelist.ErrAmbiguousDay):
 		f.Fail(FixturesKey, err.Error())
-		f.Fail(fixturesOrderKey, "choose one, and read the list again")
+		f.fail(fixturesOrderKey, f.l.Text("choose one, and read the list again"))
 	default:
 		f.Fail(FixturesKey, err.Error())
 	}
@@ -107,10 +111,12 @@ func (f *Form) mergeFixtures(list *fixturelist.List) (sentences []string) {
 		f.typeFixture(f.focus, change.Fixture)
 	}
 	f.focus = ""
-	sentences = []string{fmt.Sprintf("the list has %s: %d new, %d changed, and %d as before",
-		plural(len(list.Fixtures), "date", "dates"), added, changed, len(list.Fixtures)-added-changed)}
+	sentences = []string{f.l.Text("the list has {dates}: {new} new, {changed} changed, and {same} as before",
+		"dates", f.l.Plural(int64(len(list.Fixtures)), "date", "dates"), "new", strconv.Itoa(added),
+		"changed", strconv.Itoa(changed), "same", strconv.Itoa(len(list.Fixtures)-added-changed))}
 	if slices.Contains(isListed, false) {
-		sentences = append(sentences, "not in the list, and kept unless you remove them: "+unlisted(dates, isListed))
+		sentences = append(sentences,
+			f.l.Text("not in the list, and kept unless you remove them: {dates}", "dates", f.unlisted(dates, isListed)))
 	}
 	return sentences
 }
@@ -124,16 +130,16 @@ func (f *Form) typeFixture(row string, fixture fixturelist.Fixture) {
 }
 
 // unlisted names the first dates that a list lacks.
-func unlisted(dates []fixturelist.Fixture, isListed []bool) string {
+func (f *Form) unlisted(dates []fixturelist.Fixture, isListed []bool) string {
 	const namedMax = 5
 	var names []string
 	for i, date := range dates {
 		if day, err := time.Parse(time.DateOnly, date.Day); err == nil && !isListed[i] {
-			names = append(names, day.Format("2 January 2006"))
+			names = append(names, f.l.Day(day))
 		}
 	}
 	if len(names) > namedMax {
-		names = append(names[:namedMax], fmt.Sprint("and ", len(names)-namedMax, " more"))
+		names = append(names[:namedMax], f.l.Text("and {count} more", "count", strconv.Itoa(len(names)-namedMax)))
 	}
 	return strings.Join(names, ", ")
 }

@@ -3,7 +3,6 @@ package eventform
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -13,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/jsonsize"
 )
 
@@ -24,6 +24,7 @@ import (
 type Form struct {
 	Step          *Step
 	Accounts      []Option          // the payment accounts to choose from
+	Methods       []string          // the payment methods that they have; nil if that is not known
 	Organizations []string          // those for which the person may create an event
 	Taken         func(string) bool // reports whether an event has this name; may be nil
 	Image         []byte            // a new image, or nil
@@ -38,28 +39,30 @@ type Form struct {
 	Marked []holdfast.SeatIndex
 	Target string
 
+	l                 *locale.Locale       // of the reader
 	seats             map[string]dateSeats // for some dates
 	held              *heldChange
 	openedAllocations []holdfast.AllocationIndex
 	team              []string // the addresses of the users with the role check-in
 
-	spec         *eventspec.Spec  // the event as written; nil for a new one
-	stored       object           // its file
-	show         *eventspec.Show  // nil for a single event
-	seasons      []eventspec.Date // of the show, if the step's file lacks them
-	venues       []organizer.Venue
-	readPlan     func(slug, name string) (*eventfile.Plan, error)
-	changesPlans bool                         // the last file that was written has a new seating plan
-	opened       *eventspec.Date              // the date of show whose editor this is
-	openedName   string                       // of that date, even if the show does not list it
-	renamed      map[string]map[string]string // for each list of the last file that was written, its entries' new names by their old
-	saved, typed map[string]string
-	rows         map[string][]string // for each list, the ids of its rows
-	errors       map[string]string   // by the name of an input or a row
-	general      []string            // mistakes that belong to nothing on this form
-	focus        string              // the row that was just added
-	written      map[string]string   // for each path of the last file that was written, the name of its input or row
-	skipped      map[string]bool     // the inputs and rows that this file leaves out
+	spec          *eventspec.Spec  // the event as written; nil for a new one
+	stored        object           // its file
+	show          *eventspec.Show  // nil for a single event
+	seasons       []eventspec.Date // of the show, if the step's file lacks them
+	venues        []organizer.Venue
+	readPlan      func(slug, name string) (*eventfile.Plan, error)
+	changesPlans  bool                         // the last file that was written has a new seating plan
+	opened        *eventspec.Date              // the date of show whose editor this is
+	usuallyPriced *eventspec.Spec              // opened without its own prices, once it was needed
+	openedName    string                       // of that date, even if the show does not list it
+	renamed       map[string]map[string]string // for each list of the last file that was written, its entries' new names by their old
+	saved, typed  map[string]string
+	rows          map[string][]string // for each list, the ids of its rows
+	errors        map[string]string   // by the name of an input or a row
+	general       []string            // mistakes that belong to nothing on this form
+	focus         string              // the row that was just added
+	written       map[string]string   // for each path of the last file that was written, the name of its input or row
+	skipped       map[string]bool     // the inputs and rows that this file leaves out
 }
 
 const (
@@ -84,9 +87,9 @@ func idKey(list, name string) string { return "id:" + rowName(list, name) }
 
 // New returns a step's form, filled in from the file of a stored event or show. date names the date that was opened; a step
 // about seats shows that date's seating plan.
-func New(step *Step, stored eventfile.File, date string) (*Form, error) {
+func New(step *Step, stored eventfile.File, date string, l *locale.Locale) (*Form, error) {
 	stored.Spec = stored.Spec.WithoutRemoved()
-	f := &Form{Step: step, openedName: date}
+	f := &Form{Step: step, openedName: date, l: l}
 	if !step.hasSeasons {
 		stored = f.setSeasonsAside(stored)
 	}
@@ -104,7 +107,9 @@ func New(step *Step, stored eventfile.File, date string) (*Form, error) {
 }
 
 // Draft returns the form Create. The caller completes the event that it builds with its organization and its checkout.
-func Draft(currency string) *Form { return (&Form{Step: Create}).fill(object{"currency": currency}) }
+func Draft(currency string, l *locale.Locale) *Form {
+	return (&Form{Step: Create, l: l}).fill(object{"currency": currency})
+}
 
 func (f *Form) fill(file object) *Form {
 	f.stored = file
@@ -170,11 +175,16 @@ type row struct {
 	fields           []field
 }
 
-func (f *Form) rowsOf(g group) (rows []row) {
-	all := g.fields
-	if g.columns != nil {
-		all = slices.Concat(all, g.columns(f))
+// fieldsOf returns all fields that an entry of a group can have.
+func (f *Form) fieldsOf(g group) []field {
+	if g.columns == nil {
+		return g.fields
 	}
+	return slices.Concat(g.fields, g.columns(f))
+}
+
+func (f *Form) rowsOf(g group) (rows []row) {
+	all := f.fieldsOf(g)
 	if g.list == "" {
 		rows = []row{{number: 1, values: f.stored}}
 	}
@@ -228,7 +238,7 @@ func (f *Form) Read(posted url.Values) {
 	if text := posted.Get("saved"); text != "" {
 		loaded = nil
 		if jsonsize.Values([]byte(text)) > savedValuesMax || json.Unmarshal([]byte(text), &loaded) != nil {
-			f.Fail("", "the form could not be read: reload the page")
+			f.fail("", f.l.Text("the form could not be read: reload the page"))
 		}
 	}
 	for _, g := range f.groups() {
@@ -240,11 +250,11 @@ func (f *Form) Read(posted url.Values) {
 			isEdited := changed || getsSeats || posted.Has(r.name+removeKey)
 			hasConflict := slices.ContainsFunc(r.fields, func(x field) bool { return f.errors[r.prefix+x.key] != "" })
 			if isEdited && !hasConflict && f.mayBeAnotherEntry(g, r, posted[g.list], loaded) {
-				f.Fail(r.name, "a colleague has just changed this list, and this name may belong to another entry now; "+
-					"check it, and save again")
+				f.fail(r.name, f.l.Text("a colleague has just changed this list, and this name may belong to another entry now; "+
+					"check it, and save again"))
 			}
 			if gone && changed {
-				f.Fail(r.name, "a colleague has just removed or renamed this; save again to add it once more")
+				f.fail(r.name, f.l.Text("a colleague has just removed or renamed this; save again to add it once more"))
 			} else if gone {
 				f.rows[g.list] = slices.DeleteFunc(f.rows[g.list], func(id string) bool { return id == r.id })
 			}
@@ -302,7 +312,7 @@ func (f *Form) addRow(list, id string) bool {
 		most = eventspec.DatesMax
 	}
 	if len(f.rows[list]) >= len(f.stored.list(list))+most {
-		f.Fail("", fmt.Sprintf("add at most %d entries to a list at a time: save these, and then add more", most))
+		f.fail("", f.l.Text("add at most {count} entries to a list at a time: save these, and then add more", "count", strconv.Itoa(most)))
 		return false
 	}
 	f.rows[list] = append(f.rows[list], id)
@@ -325,6 +335,9 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 		if x.kind == dateTime {
 			mine = withTimeOfDay(name, mine, posted)
 		}
+		if x.kind.isDecimal() {
+			mine = Decimal(mine)
+		}
 		switch _, wasShown := loaded[name]; {
 		case x.kind == imageUpload:
 			mine = loaded[name]
@@ -346,15 +359,15 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 		f.typed[name] = mine
 		changed = changed || mine != loaded[name]
 		if passed := f.passedName(x, mine, loaded); passed != "" {
-			f.Fail(name, fmt.Sprintf("a colleague has just given the name “%s” to another entry; check this, and save again",
-				passed))
+			f.fail(name, f.l.Text("a colleague has just given the name “{name}” to another entry; check this, and save again",
+				"name", passed))
 		}
 		if stored && now != loaded[name] && now != mine {
 			if x.kind == imageUpload || x.kind == paragraphs {
-				f.Fail(name, "a colleague has just changed this; save again to replace it with yours")
+				f.fail(name, f.l.Text("a colleague has just changed this; save again to replace it with yours"))
 			} else {
-				f.Fail(name,
-					fmt.Sprintf("a colleague has just changed this to “%s”; save again to replace it with yours", now))
+				f.fail(name,
+					f.l.Text("a colleague has just changed this to “{value}”; save again to replace it with yours", "value", f.shown(x, now)))
 			}
 		}
 	}
@@ -404,7 +417,7 @@ func (f *Form) Add(list string) {
 				return
 			}
 			f.focus = rowName(list, newRow+strconv.Itoa(n))
-			f.typed[f.focus+".name"] = name
+			f.typed[f.focus+".name"] = f.l.Text(name)
 			if list == "tiers" && f.stored.get("days") != nil {
 				f.typed[f.focus+".days"] = eventfile.AllDays
 			}
@@ -433,8 +446,12 @@ func (f *Form) Clear(names ...string) {
 	}
 }
 
-// Fail records a mistake at an input or a row, unless it has one. With an empty name, it concerns the whole form.
-func (f *Form) Fail(name, message string) {
+// Fail records a mistake at an input or a row, unless it has one. With an empty name, it concerns the whole form. The message
+// is in English, as operations and package eventfile write it.
+func (f *Form) Fail(name, message string) { f.fail(name, f.l.Translate(message)) }
+
+// fail is Fail for a message in the reader's language.
+func (f *Form) fail(name, message string) {
 	if name == "" && !slices.Contains(f.general, message) {
 		f.general = append(f.general, message)
 	} else if name != "" && f.errors[name] == "" {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -20,8 +21,9 @@ const (
 
 func hasInvited(_ *Form, phase object) bool { return len(phase.list("audience")) > 0 }
 
-func countInvited(_ *Form, phase object) string {
-	return plural(len(phase.list("audience")), "address", "addresses") + ". For privacy, the list cannot be displayed."
+func countInvited(f *Form, phase object) string {
+	return f.l.Text("{addresses}. For privacy, the list cannot be displayed.",
+		"addresses", f.l.Plural(int64(len(phase.list("audience"))), "address", "addresses"))
 }
 
 func editPhases(f *Form, file object) {
@@ -48,7 +50,7 @@ func editPhases(f *Form, file object) {
 		for _, address := range f.addresses(prefix + uninviteKey) {
 			hash := address.AccessCode().String()
 			if _, known := list[hash]; !known {
-				f.Fail(prefix+uninviteKey, address.String()+" is not on the list")
+				f.fail(prefix+uninviteKey, f.l.Text("{address} is not on the list", "address", address.String()))
 			}
 			list[hash] = false
 		}
@@ -58,7 +60,7 @@ func editPhases(f *Form, file object) {
 		maps.DeleteFunc(list, func(_ string, stays bool) bool { return !stays })
 		f.written[at+".audience"] = prefix + inviteKey
 		if len(list) == 0 || f.skipped[prefix+inviteKey] {
-			f.Fail(prefix+inviteKey, "give at least one address")
+			f.fail(prefix+inviteKey, f.l.Text("give at least one address"))
 			delete(phase, "audience")
 			continue
 		}
@@ -79,7 +81,7 @@ func (f *Form) addresses(input string) (all []email.Address) {
 	apart := func(r rune) bool { return unicode.IsSpace(r) || r == ',' || r == ';' }
 	for text := range strings.FieldsFuncSeq(f.typed[input], apart) {
 		if address, err := email.Parse(strings.Trim(text, "<>")); err != nil {
-			f.Fail(input, fmt.Sprintf("%q is not an email address", text))
+			f.fail(input, f.l.Text("{text} is not an email address", "text", strconv.Quote(text)))
 		} else {
 			all = append(all, address)
 		}

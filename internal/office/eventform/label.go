@@ -8,30 +8,29 @@ import (
 	"sync"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 // This file finds the forms' words for a path of the event file.
 
 // Label returns the forms' words for a path of the event file: tiers[Stalls].price becomes "Price categories › Stalls ›
 // Price". It keeps a part that event files do not have.
-func Label(path string) string { return settingAt(path).label }
+func Label(path string, l *locale.Locale) string { return settingIn("", path, l).label }
 
-// settingAt returns the field at a path. Its label begins with the lists and entries on the way.
-func settingAt(path string) field { return settingIn("", path) }
-
-// settingIn is settingAt inside of a list's entry. parent is the path to it without entries, such as "tiers.steps.".
-func settingIn(parent, path string) field {
+// settingIn returns the field at a path inside of a list's entry. Its label is translated, and begins with the lists and entries
+// on the way. parent is the path to the entry without entries, such as "tiers.steps.", or empty.
+func settingIn(parent, path string, l *locale.Locale) field {
 	if priceType, ok := strings.CutPrefix(path, typePrices); ok {
 		return field{label: priceType, kind: price}
 	}
 	for _, prices := range []string{"type_prices", "early_prices", "add_on_prices"} {
 		if names, ok := strings.CutPrefix(path, prices+"."); ok {
-			return field{label: settings()[parent+prices].label + ": " + names, kind: price}
+			return field{label: l.Text(settings()[parent+prices].label) + ": " + names, kind: price}
 		}
 	}
 	key, rest, isList := strings.Cut(path, "[")
 	x := settings()[inFile(parent+key)]
-	x.label = cmp.Or(x.label, key)
+	x.label = cmp.Or(l.Text(x.label), key)
 	if !isList || x.summarized {
 		return x
 	}
@@ -47,12 +46,12 @@ func settingIn(parent, path string) field {
 	if inside == "seasons." && strings.HasPrefix(rest, "phases[") { // they have the settings of the show's
 		inside = ""
 	}
-	inner := settingIn(inside, rest)
+	inner := settingIn(inside, rest, l)
 	if key == seasonsKey && strings.HasPrefix(rest, typePrices) {
-		inner.label = "Price: " + inner.label
+		inner.label = l.Text("Price: {name}", "name", inner.label)
 	}
 	if key == "dates" && strings.HasPrefix(rest, typePrices) {
-		inner.label = "Own price: " + inner.label
+		inner.label = l.Text("Own price: {name}", "name", inner.label)
 	}
 	inner.label = x.label + " › " + entry + " › " + inner.label
 	return inner
@@ -87,7 +86,7 @@ var settings = sync.OnceValue(func() map[string]field {
 var otherSettings = map[string]field{
 	"name":                  {label: "URL slug"},
 	"organization":          {label: "Organization"},
-	"show":                  {label: "Show"},
+	"show":                  {label: "URL slug of the show"},
 	"show_title":            {label: "Title of the show"},
 	"vouchers.enabled":      {label: "Sells gift vouchers"},
 	"vouchers.valid_months": {label: "Months for which a voucher is valid"},
@@ -138,16 +137,15 @@ var otherSettings = map[string]field{
 	"tax.add_ons":        {label: "Own tax rate for add-ons", kind: percent},
 	"tiers.days":         {label: "Days", kind: ticks, options: options(eventfile.AllDays, "All days")},
 	"entrances.admits":   {label: "Restricted to", kind: ticks, options: options("", "Every ticket")},
-	"tiers.price":        {label: "Price"},
+	"tiers.price":        {label: "Price", kind: price},
 	"tiers.price_minor":  {label: "Price"},
 	"tiers.prices":       {label: "Prices"},
-	"tiers.steps.price":  {label: "Price"},
+	"tiers.steps.price":  {label: "Price", kind: price},
 	"tiers.steps.prices": {label: "Prices"},
 	"checkout.fees.name": {label: "Name of the fees"},
 	"checkout.least":     {label: "Smallest payment"},
 	"checkout.pay_again": {label: "Time to pay an unpaid order", kind: minutes},
 	"checkout.at_once":   {label: "Time for a payment that is charged at once", kind: minutes},
-	"checkout.promos":    {label: "Promo codes", summarized: true},
 
 	"rules.pay_window":      {label: "Time to pay", kind: minutes},
 	"rules.extension":       {label: "More time on request", kind: minutes},

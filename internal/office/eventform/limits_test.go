@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 // formOf opens a step of an event whose file has the given fields beside those that all need.
@@ -17,7 +18,7 @@ func formOf(t *testing.T, step *Step, fields string) *Form {
 	if err != nil {
 		t.Fatal(err)
 	}
-	form, err := New(step, file, "")
+	form, err := New(step, file, "", locale.English)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 )
 
@@ -118,9 +119,10 @@ func (p *page) newForm() *eventform.Form {
 	if at := slices.IndexFunc(p.stored.Dates, hasOwnAddress); at >= 0 && p.step == eventform.OneDate {
 		opened = p.stored.Dates[at].Name
 	}
-	form, err := eventform.New(p.step, p.stored, opened)
+	form, err := eventform.New(p.step, p.stored, opened, locale.English)
 	must(p, err)
 	form.Accounts = []eventform.Option{{Value: "acct_one", Text: "First"}, {Value: "acct_two", Text: "Second"}}
+	form.Methods = []string{"card", "paypal", "link"}
 	form.SetVenues([]organizer.Venue{barn}, nil)
 	form.SetTeam([]string{"north@example.org", "south@example.org"})
 	return form
@@ -209,7 +211,8 @@ func (p *page) places() (all []place) {
 				if in.Control == "fixed" || p.touched[in.Name] || in.Label == "New price type" || testedWithSales.MatchString(in.Label) {
 					continue
 				}
-				if in.InGrid && !strings.HasSuffix(in.Label, priceInGrid) { // the dashboard's tests try the columns of price types
+				isNormalPrice := strings.HasSuffix(in.Label, priceInGrid) || strings.HasPrefix(in.Label, ownPrice)
+				if in.InGrid && !isNormalPrice { // the dashboard's tests try the columns of price types
 					continue
 				}
 				label, key := labelOf(card.List, in, priceTypes)

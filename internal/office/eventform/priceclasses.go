@@ -3,7 +3,6 @@ package eventform
 // This file has a show's price classes, each with a grid of prices.
 
 import (
-	"fmt"
 	"net/url"
 	"slices"
 
@@ -12,6 +11,7 @@ import (
 )
 
 var priceClasses = group{title: "Price classes", list: "price_classes", add: "Add a price class", shown: isShow,
+	folded: true, describe: countDatesOfClass,
 	intro: "Such as top games and weekday games. Give each date its class under Dates. A blank field keeps the show's price, " +
 		"but a concession never costs more than the normal price.",
 	refs: []string{"dates.*." + classKey}, isWrittenFirst: true, fields: []field{name}, columns: classPrices}
@@ -25,16 +25,14 @@ func classPrices(f *Form) (all []field) {
 	for i, tier := range f.spec.Tiers {
 		index := holdfast.TierIndex(i)
 		add := func(key, column string, exampleMinor int64, path ...string) {
-			all = append(all, field{key: key + tier.Name, path: append(path, tier.Name), label: tier.Name + ", " + column, kind: price,
+			all = append(all, field{key: key + tier.Name, path: append(path, tier.Name), label: onlyName, kind: price,
+				names:   []string{"name", tier.Name + ", " + column},
 				example: holdfast.Money{AmountMinor: exampleMinor, Currency: f.spec.Currency}.Decimal(), cell: cell{tier.Name, column}})
 		}
 		if len(all)+len(types) >= classCellsMax {
 			break
 		}
-		normal := "Price"
-		if len(types) > 0 {
-			normal = types[0].Name
-		}
+		normal := f.normalColumn()
 		if tier.AddOn {
 			add("add_on_price.", normal, tier.PriceMinor, "add_on_prices")
 			continue
@@ -45,11 +43,32 @@ func classPrices(f *Form) (all []field) {
 				"type_prices", types[t].Name)
 		}
 		if slices.ContainsFunc(f.spec.Prices.Steps, func(step eventspec.PriceStep) bool { return step.Tier.Index() == index }) {
-			add("early_price.", "Early price", 0, "early_prices")
+			add("early_price.", f.l.Text("Early price"), 0, "early_prices")
 			all[len(all)-1].example = ""
 		}
 	}
 	return all
+}
+
+// normalColumn returns the heading of the first column of a grid of prices.
+func (f *Form) normalColumn() string {
+	if types := f.spec.Prices.Types; len(types) > 0 {
+		return types[0].Name
+	}
+	return f.l.Text("Price")
+}
+
+func countDatesOfClass(f *Form, out *Row, r row) {
+	if r.entry == nil {
+		return
+	}
+	var dates int64
+	for _, date := range f.show.Dates {
+		if date.Class == r.entry.text("name") {
+			dates++
+		}
+	}
+	out.Note = f.l.Plural(dates, "date", "dates")
 }
 
 // checkRemovedClasses refuses to remove a class that dates have, because that would change their prices.
@@ -59,7 +78,7 @@ func checkRemovedClasses(f *Form, file object) {
 		if class := date.text(classKey); class != "" && !slices.Contains(names, class) {
 			delete(date, classKey)
 			if len(f.skipped) == 0 {
-				f.Fail("", fmt.Sprintf("dates still have the price class “%s”: give them another under Dates first", class))
+				f.fail("", f.l.Text("dates still have the price class “{name}”: give them another under Dates first", "name", class))
 			}
 		}
 	}

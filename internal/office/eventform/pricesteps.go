@@ -35,8 +35,8 @@ func liftPriceSteps(file object) {
 
 // tierRows offers the tiers that the form has, saved or not.
 func tierRows(f *Form) []Option {
-	return optionsOf("Choose…", f.rows["tiers"], func(id string) string {
-		return cmp.Or(f.typed[rowName("tiers", id)+".name"], "The new category")
+	return optionsOf(f.l.Text("Choose…"), f.rows["tiers"], func(id string) string {
+		return cmp.Or(f.typed[rowName("tiers", id)+".name"], f.l.Text("The new category"))
 	})
 }
 
@@ -47,7 +47,7 @@ func editPrices(f *Form, file object) {
 		from := fmt.Sprintf("%s[%d]", priceSteps, i)
 		input := written[from] + ".tier"
 		if f.typed[input] == "" {
-			f.Fail(input, "choose one")
+			f.fail(input, f.l.Text("choose one"))
 		}
 		delete(step, "id")
 		delete(step, "tier")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 const (
@@ -35,7 +36,7 @@ func parseGala(t *testing.T, text string) eventfile.File {
 
 // submit loads a step's page from one file, types pairs of a name and a value, and sends it when the stored file is another.
 func submit(step *Step, loaded, stored eventfile.File, inputs ...string) *Form {
-	page, _ := New(step, loaded, "first")
+	page, _ := New(step, loaded, "first", locale.English)
 	posted := url.Values{"saved": {page.Saved()}}
 	for name, value := range page.typed {
 		posted.Set(name, value)
@@ -46,7 +47,7 @@ func submit(step *Step, loaded, stored eventfile.File, inputs ...string) *Form {
 	for i := 0; i < len(inputs); i += 2 {
 		posted.Set(inputs[i], inputs[i+1])
 	}
-	f, _ := New(step, stored, "first")
+	f, _ := New(step, stored, "first", locale.English)
 	f.Read(posted)
 	return f
 }
@@ -148,7 +149,7 @@ func TestAColleagueSwapsTheNamesOfEntriesWithIDs(t *testing.T) {
 }
 
 func TestADateThatIsNamedLikeAFieldKeepsItsTimeZoneToItself(t *testing.T) {
-	wording := Wording{TimeZone: "UTC", Zones: map[string]string{"doors": "Asia/Tokyo"}}
+	wording := Wording{Locale: locale.English, TimeZone: "UTC", Zones: map[string]string{"doors": "Asia/Tokyo"}}
 	rows := wording.Changes([]organizer.Difference{{Field: "doors", After: "2041-01-01T10:00:00Z"}})
 	if !strings.Contains(rows[0].After, "10:00") {
 		t.Errorf("the doors open at %s, want 10:00", rows[0].After)

@@ -3,10 +3,14 @@ package eventform
 import (
 	"math"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
 
 // This file has the control for a time of the sale: a date and a time, or else a distance from the event's start.
@@ -19,13 +23,13 @@ const (
 
 // distanceUnits are the choices for a distance, the largest first. ms is negative before the start.
 var distanceUnits = []struct {
-	value, text string
-	ms          int64
+	value, text, one string
+	ms               int64
 }{
-	{"days", "days before the start", -24 * hourMs},
-	{"hours", "hours before the start", -hourMs},
-	{"minutes", "minutes before the start", -60_000},
-	{"after", "minutes after the start", 60_000},
+	{"days", locale.Message("days before the start"), locale.Message("1 day before the start"), -24 * hourMs},
+	{"hours", locale.Message("hours before the start"), locale.Message("1 hour before the start"), -hourMs},
+	{"minutes", locale.Message("minutes before the start"), locale.Message("1 minute before the start"), -60_000},
+	{"after", locale.Message("minutes after the start"), locale.Message("1 minute after the start"), 60_000},
 }
 
 // Distance is the part of a control that makes its time relative.
@@ -35,7 +39,7 @@ type Distance struct {
 }
 
 // distanceOf splits the value of a saleTime. It chooses the largest unit that needs no rounding.
-func distanceOf(value string) (fixed string, d *Distance) {
+func distanceOf(value string, l *locale.Locale) (fixed string, d *Distance) {
 	offsetMs, isRelative, _ := eventfile.Time(value).Offset()
 	chosen := 1
 	if isRelative {
@@ -49,7 +53,7 @@ func distanceOf(value string) (fixed string, d *Distance) {
 	}
 	d = &Distance{}
 	for i, unit := range distanceUnits {
-		d.Units = append(d.Units, Option{Value: unit.value, Text: unit.text, Chosen: i == chosen})
+		d.Units = append(d.Units, Option{Value: unit.value, Text: l.Text(unit.text), Chosen: i == chosen})
 	}
 	if !isRelative {
 		return value, d
@@ -73,24 +77,43 @@ func (f *Form) readSaleTime(name, fixed string, posted url.Values, loaded string
 	}
 	switch {
 	case relative == "":
-		f.Fail(name, "give the time before or after the start as a number")
+		f.fail(name, f.l.Text("give the time before or after the start as a number"))
 	case fixed == "" || fixed == loaded:
 		return relative
 	case relative != loaded:
-		f.Fail(name, "give either a date or a time relative to the start")
+		f.fail(name, f.l.Text("give either a date or a time relative to the start"))
 	}
 	return fixed
 }
 
 // distanceInWords returns a relative time as the control shows it. ok is false for a fixed time.
-func distanceInWords(value string) (text string, ok bool) {
-	_, d := distanceOf(value)
-	for _, unit := range d.Units {
+func distanceInWords(value string, l *locale.Locale) (text string, ok bool) {
+	_, d := distanceOf(value, l)
+	for i, unit := range d.Units {
 		if unit.Chosen && d.Amount == "1" {
-			text = "1 " + strings.Replace(unit.Text, "s ", " ", 1)
+			text = l.Text(distanceUnits[i].one)
 		} else if unit.Chosen {
 			text = d.Amount + " " + unit.Text
 		}
 	}
 	return text, d.Amount != ""
+}
+
+// endOfPhase says when a stored phase closes if its own time is blank. That is when the next one begins, which may be before
+// it opens.
+func endOfPhase(f *Form, phase object) string {
+	spec := f.spec
+	if f.show != nil { // relative times depend on the date
+		spec = new(f.show.Event(f.opened))
+	}
+	at := slices.IndexFunc(spec.Phases, func(p eventspec.Phase) bool { return p.Name == phase.text("name") })
+	if at < 0 || at+1 == len(spec.Phases) {
+		return f.l.Text("Leave blank to sell until the event is over, or until a later phase or its waiting room opens.")
+	}
+	next := &spec.Phases[at+1]
+	begins := f.l.Date(timezone.In(next.BeginsMs(), spec.TimeZone.Name))
+	if next.WaitingRoom {
+		return f.l.Text("Leave blank to close when the waiting room of “{name}” opens: {time}.", "time", begins, "name", next.Name)
+	}
+	return f.l.Text("Leave blank to close when “{name}” opens: {time}.", "time", begins, "name", next.Name)
 }

@@ -6,6 +6,7 @@ package eventform
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
@@ -18,14 +19,17 @@ import (
 const scopeKey = "for_dates"
 
 var (
-	datesOfPlan    = scopeGroup("These dates have this seating plan. Those that you do not tick keep it as it is.", (*Form).datesWithPlan)
-	datesOfHolds   = scopeGroup("Seats and quantities change only on the ticked dates. If you tick all, later dates get them too.", (*Form).datesWithPlan)
-	datesOfNewPlan = scopeGroup("Those that you do not tick keep their seats.", func(f *Form) []eventspec.Date { return f.show.Dates })
+	datesOfPlan = scopeGroup(locale.Message("These dates have this seating plan. Those that you do not tick keep it as it is."),
+		(*Form).datesWithPlan)
+	datesOfHolds = scopeGroup(locale.Message("Seats and quantities change only on the ticked dates. If you tick all, later dates get them too."),
+		(*Form).datesWithPlan)
+	datesOfNewPlan = scopeGroup(locale.Message("Those that you do not tick keep their seats."),
+		func(f *Form) []eventspec.Date { return f.show.Dates })
 )
 
 // scopeGroup offers some dates, and ticks those at the venue of the opened one.
 func scopeGroup(intro string, dates func(*Form) []eventspec.Date) group {
-	return group{title: "Dates to change", intro: intro,
+	return group{title: "Dates to change", intro: intro, isScope: true,
 		shown: func(f *Form) bool { return f.show != nil && len(dates(f)) > 1 },
 		fields: []field{{key: scopeKey, label: "Dates", kind: ticks, width: 12,
 			get: func(f *Form, _ object) string {
@@ -55,7 +59,7 @@ func (f *Form) venueOf(d *eventspec.Date) eventspec.Venue {
 func (f *Form) labelOf(d *eventspec.Date) string {
 	spec := eventspec.Spec{TimeZone: eventspec.TimeZone{Name: cmp.Or(d.TimeZone, f.show.Spec.TimeZone.Name)},
 		Details: eventspec.Details{Starts: d.Starts, Venue: f.venueOf(d)}}
-	return strings.TrimPrefix(d.Title+" · "+eventinfo.WhenAndWhere(&spec, locale.English), " · ")
+	return strings.TrimPrefix(d.Title+" · "+eventinfo.WhenAndWhere(&spec, f.l), " · ")
 }
 
 func (f *Form) datesWithPlan() []eventspec.Date {
@@ -76,6 +80,15 @@ func (f *Form) ChosenDates() (names []string) {
 		}
 	}
 	return names
+}
+
+// scopeInWords names the chosen date, or counts them.
+func (f *Form) scopeInWords() string {
+	chosen := f.ChosenDates()
+	if at := slices.IndexFunc(f.show.Dates, func(d eventspec.Date) bool { return slices.Equal(chosen, []string{d.Name}) }); at >= 0 {
+		return f.l.Text("Only {date}", "date", f.labelOf(&f.show.Dates[at]))
+	}
+	return f.l.Text("{chosen} of {all} dates", "chosen", strconv.Itoa(len(chosen)), "all", strconv.Itoa(len(f.show.Dates)))
 }
 
 // HasPlan reports whether a date of the show has the seating plan that the form shows.
@@ -101,7 +114,7 @@ func (f *Form) fileOfPlan() eventfile.File {
 func (f *Form) narrowToChosen(file object) {
 	chosen := f.ChosenDates()
 	if len(chosen) == 0 {
-		f.Fail(scopeKey, "tick at least one date")
+		f.fail(scopeKey, f.l.Text("tick at least one date"))
 	}
 	for _, date := range file.list("dates") {
 		if !slices.Contains(chosen, date.text("name")) && f.Step != Allocations {
@@ -114,7 +127,7 @@ func (f *Form) narrowToChosen(file object) {
 	for _, a := range file.list("allocations") {
 		if a.get("seats") != nil {
 			delete(a, "seats")
-			f.note("the allocations have no seats in the new plan yet: select them under Allocations")
+			f.note(f.l.Text("the allocations have no seats in the new plan yet: select them under Allocations"))
 		}
 	}
 }
@@ -151,7 +164,7 @@ func (f *Form) widen(edited *eventfile.File) eventfile.File {
 		show.Spec.Accessible.Release = f.show.Spec.Accessible.Release
 		show.Spec.Accessible.SpacesPerOrder = f.show.Spec.Accessible.SpacesPerOrder
 		show.Spec = show.Spec.WithPlan(&shared)
-		plan.Name = cmp.Or(f.opened.Plan, f.venueOf(f.opened).Name, "Own plan")
+		plan.Name = cmp.Or(f.opened.Plan, f.venueOf(f.opened).Name, f.l.Text("Own plan"))
 		plan.Name = show.AddPlan(plan)
 	}
 	for _, d := range f.show.Dates {

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 const (
@@ -23,7 +24,7 @@ const (
 
 // Seasons is the step for the season tickets of a show.
 var Seasons = &Step{Path: "seasons", Title: "Season tickets", edit: editSeasons, hasSeasons: true, groups: []group{
-	{title: "Seasons", list: seasonsKey, add: "Add a season", shown: isShow, columns: seasonColumns,
+	{title: "Seasons", list: seasonsKey, add: "Add a season", shown: isShow, columns: seasonColumns, describe: nameByTitle,
 		intro: "A season ticket has one seat, one price and one code for several dates. It has the show's fees, tax and questions.",
 		fields: []field{
 			{key: "title", label: "Title", width: 6, example: "Season ticket 2027/28"},
@@ -34,16 +35,18 @@ var Seasons = &Step{Path: "seasons", Title: "Season tickets", edit: editSeasons,
 			{key: "description", label: "Description", kind: paragraphs, width: 12, hint: "The show's description follows it."},
 			{key: "games", label: "Games", kind: ticks, width: 12, options: gameOptions,
 				hint: "With none ticked, it has all dates, including those that you add later."},
-			{key: "allocation", label: "Seats", kind: choice, options: namesOf("allocations", "All public seats"),
+			{key: "allocation", label: "Seats", kind: choice, options: namesOf("allocations", locale.Message("All public seats")),
 				hint: "One single ticket takes a public seat out of the season. An allocation prevents that."},
 			{key: seasonOnSale, label: "On sale from", kind: dateTime, shown: hasPlainSale, get: onSaleOfSeason,
 				hint: "Leave blank to open it under Sale controls."},
 			{key: "seats_per_buyer", label: "Season tickets per person", kind: number, example: "As for the show"},
 			{key: seasonQueueKey, label: "Use a waiting room", kind: tick, width: 12, shown: hasPlainSale, get: queueOfSeason},
-			{key: "phases", label: "Sale phases", kind: fixed, width: 12, get: always("Change them under Event file."),
+			{key: "phases", label: "Sale phases", kind: fixed, width: 12, get: func(f *Form, _ object) string { return f.l.Text("Change them under Event file.") },
 				shown: func(f *Form, season object) bool { return !hasPlainSale(f, season) }},
 		}},
 }}
+
+func nameByTitle(f *Form, out *Row, r row) { out.Title = cmp.Or(f.typed[r.prefix+"title"], out.Title) }
 
 func seasonName(f *Form, prefix string) string {
 	return ShortName(f.stored.text("name") + " " + cmp.Or(f.typed[prefix+"title"], "season"))
@@ -61,25 +64,22 @@ func gameOptions(f *Form) (all []Option) {
 // seasonColumns returns the grid of prices: a line for each tier, with a column for each price type. Add-ons follow.
 func seasonColumns(f *Form) (all []field) {
 	types := f.stored.names("price_types")
-	width := max(12/max(len(types), 1), 2)
-	if len(types) < 2 {
-		width = 4
+	add := func(x field, line, column string) {
+		x.kind = price
+		x.label = onlyName
+		x.names = []string{"name", line + ", " + column}
+		x.cell = cell{line, column}
+		all = append(all, x)
 	}
 	for _, tier := range f.stored.names("tiers") {
-		normal := field{key: seasonPriceKey(tier), path: []string{"prices", tier}, label: "Price: " + tier, kind: price, width: width,
-			standIn: "0"}
-		if len(types) > 1 {
-			normal.label = tier + ", " + types[0]
-		}
-		all = append(all, normal)
+		add(field{key: seasonPriceKey(tier), path: []string{"prices", tier}, standIn: "0"}, tier, f.normalColumn())
 		for _, priceType := range types[min(1, len(types)):] {
-			all = append(all, field{key: "type_price." + url.PathEscape(priceType) + "/" + tier, path: []string{"type_prices", priceType, tier},
-				label: tier + ", " + priceType, kind: price, width: width, example: "Same"})
+			key := "type_price." + url.PathEscape(priceType) + "/" + tier
+			add(field{key: key, path: []string{"type_prices", priceType, tier}, example: "Same"}, tier, priceType)
 		}
 	}
 	for _, addOn := range f.stored.names("add_ons") {
-		all = append(all, field{key: "add_on_price." + addOn, path: []string{"add_on_prices", addOn}, label: "Add-on: " + addOn,
-			kind: price, example: "Not offered"})
+		add(field{key: "add_on_price." + addOn, path: []string{"add_on_prices", addOn}, example: "Not offered"}, addOn, f.normalColumn())
 	}
 	return all
 }
@@ -129,7 +129,7 @@ func editSeasons(f *Form, file object) {
 		delete(season, "phases")
 		switch {
 		case f.typed[opens] == "" && f.typed[hasRoom] != "":
-			f.Fail(opens, "a waiting room needs this time")
+			f.fail(opens, f.l.Text("a waiting room needs this time"))
 		case f.typed[opens] != "" && !f.skipped[opens]:
 			phase["opens"] = dateTime.parse(f.typed[opens])
 			phase.set([]string{"waiting_room"}, tick.parse(f.typed[hasRoom]))
@@ -146,7 +146,7 @@ func (f *Form) requireSeasonPrices(season object, prefix string) {
 	first := max(0, slices.IndexFunc(f.show.Dates, func(d eventspec.Date) bool { return slices.Contains(games, d.Name) }))
 	for _, tier := range tiersWithSeats(f.show, &f.show.Dates[first]) {
 		if path := []string{"prices", tier.Name}; season.at(path) == nil {
-			f.Fail(prefix+seasonPriceKey(tier.Name), "fill this in")
+			f.fail(prefix+seasonPriceKey(tier.Name), f.l.Text("fill this in"))
 			season.set(path, "0")
 		}
 	}
@@ -185,7 +185,8 @@ func (f *Form) withSeasons(file eventfile.File) eventfile.File {
 			return !slices.ContainsFunc(named.Dates, func(d eventspec.Date) bool { return d.Name == name })
 		})
 		if len(*games) == 0 && !season.Season.AllDates {
-			f.Fail("", fmt.Sprintf("%s would have no game left: remove it under Season tickets first", cmp.Or(season.Title, season.Name)))
+			f.fail("", f.l.Text("{season} would have no game left: remove it under Season tickets first",
+				"season", cmp.Or(season.Title, season.Name)))
 		}
 		f.priceNewTiers(&season, &named)
 		file.Dates = append(slices.Clip(file.Dates), season)
@@ -217,7 +218,8 @@ func (f *Form) followSeats(season *eventspec.DateSeason, next *eventspec.Spec) {
 			name := f.show.Spec.AllocationName(a)
 			at, missing := next.FindAllocation(cmp.Or(f.newName(name, "allocations"), name))
 			if missing != nil {
-				f.Fail("", fmt.Sprintf("the phase %s of a season sells %s: change it under Event file first", phase.Name, name))
+				f.fail("", f.l.Text("the phase {phase} of a season sells {allocation}: change it under Event file first",
+					"phase", phase.Name, "allocation", name))
 			}
 			season.Phases[i].Allocations = append(season.Phases[i].Allocations, at)
 		}
@@ -252,7 +254,8 @@ func (f *Form) priceNewTiers(season *eventspec.Date, show *eventspec.Show) {
 	for _, tier := range tiersWithSeats(show, &games[0]) {
 		if !slices.ContainsFunc(season.Prices, func(p eventspec.TierPrice) bool { return p.Tier == tier.Name && p.PriceType == "" }) {
 			season.Prices = append(season.Prices, eventspec.TierPrice{Tier: tier.Name, PriceMinor: tier.PriceMinor * int64(len(games))})
-			f.note(fmt.Sprintf("a season ticket for %s costs as much as its single tickets: check that under Season tickets", tier.Name))
+			f.note(f.l.Text("a season ticket for {name} costs as much as its single tickets: check that under Season tickets",
+				"name", tier.Name))
 		}
 	}
 }

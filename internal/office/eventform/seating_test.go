@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/planeditor"
 )
@@ -38,7 +39,7 @@ func (f facts) without(paths *regexp.Regexp) facts {
 
 // drawnAgain returns an event after its plan has been opened in the editor, changed and saved.
 func drawnAgain(t rapid.TB, stored eventfile.File, edit func(*planeditor.Drawing)) eventfile.File {
-	form, err := eventform.New(eventform.Seats, stored, "")
+	form, err := eventform.New(eventform.Seats, stored, "", locale.English)
 	must(t, err)
 	drawing, err := planeditor.Open(form.Spec())
 	must(t, err)
@@ -92,7 +93,7 @@ func TestEachSeatingPlanAfterEachOther(t *testing.T) {
 	drawn := regexp.MustCompile(`\.(Sections|Shapes|Tiers|Accessible)|: `)
 	replace := func(stored eventfile.File) (results []eventfile.File) {
 		for _, plan := range plans {
-			form, err := eventform.New(eventform.ReplaceSeatingPlan, stored, "")
+			form, err := eventform.New(eventform.ReplaceSeatingPlan, stored, "", locale.English)
 			must(t, err)
 			form.Plan = []byte("{tiers: [Stalls], sections: [{name: Own, tier: Stalls, rows: A-B x 3}]}")
 			fillIn(t, form, map[string]string{"Venue type": plan.template, "Standing capacity": plan.standing,
@@ -123,7 +124,7 @@ func TestEachTemplateOfANewEvent(t *testing.T) {
 		"Arena": {500 + 8*14*24, 1, 0}, "Tour": {theatre, 3, 0}, "Festival": {0, 1, 3}}
 	for template, want := range templates {
 		for slug, wantName := range map[string]string{"": "ete-2041", "own": "own"} {
-			form := eventform.Draft("eur")
+			form := eventform.Draft("eur", locale.English)
 			form.Organizations = []string{"acme", "rival"}
 			fillIn(t, form, map[string]string{"The event belongs to": "rival", "Title": "Été 2041!", "URL slug": slug,
 				"Starts": "2041-06-01T20:00", "Time zone": "Europe/Paris", "Currency": "CHF", "Venue": "Hall",

@@ -49,7 +49,7 @@ func setDrawnPlan(f *Form, file object) {
 		if slices.Contains(used, name) {
 			continue
 		}
-		f.note("the price category “" + name + "” has no seats in this plan any more")
+		f.note(f.l.Text("the price category “{name}” has no seats in this plan any more", "name", name))
 		f.changesPlans = f.show != nil // a show keeps it until all its plans are known
 		if f.show == nil {
 			tiers, _ := file["tiers"].([]any)

@@ -3,15 +3,18 @@
 // The event file stays the one description of an event. A Form shows some of its fields, writes those that were changed
 // into a copy of the file, and hands that to package eventfile, whose errors it puts at their inputs. It has no rules
 // of its own about events. To offer another setting, add a line to a step in steps.go.
+//
+// The texts of steps, groups and fields are written in English, and translated when a form is shown. A user's text enters
+// them only through a placeholder: see field.names.
 package eventform
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 // A Step is one page of the editor.
@@ -46,9 +49,14 @@ type group struct {
 	sortBy  string // the field by which entries are sorted, if any
 	columns func(*Form) []field
 	// only, if set, says which entries have inputs. The form can then neither add nor remove any.
-	only func(f *Form, entry object) bool
-	// isTable shows each entry as one line of a table.
-	isTable bool
+	only   func(f *Form, entry object) bool
+	layout Layout
+	// isScope is for the group that chooses the dates which a step changes.
+	isScope bool
+	// describe, if set, completes what the page shows about an entry.
+	describe func(f *Form, out *Row, r row)
+	// columnList is the list whose entries are this table's columns. This card has its button too.
+	columnList *group
 	// isWrittenFirst is for a list whose fields have the stored names of other lists' entries in their paths.
 	isWrittenFirst bool
 	// first has the names of the entries that the button adds to an empty list.
@@ -64,9 +72,15 @@ type field struct {
 	key, label string // key is its path in the event file, relative to the list's entry
 	kind       kind
 	hint       string
-	example    string // shown while the input is empty: the default, or an example
-	width      int    // in twelfths of the card; 0 means 4
-	options    func(*Form) []Option
+	// names has pairs of a placeholder of the label and the name that replaces it.
+	names []string
+	// explain, if set, returns a translated hint about a stored entry, or "" to leave the usual one.
+	explain func(f *Form, entry object) string
+	// column, if set, is the key of another field whose column of a table this one shares.
+	column  string
+	example string // shown while the input is empty: the default, or an example
+	width   int    // in twelfths of the card; 0 means 4
+	options func(*Form) []Option
 	// path, if set, is the path in place of key, for one that has names. Those follow its first step.
 	path []string
 	// cell, if set, puts the field into its entry's grid.
@@ -87,7 +101,7 @@ type field struct {
 }
 
 // Steps are the pages that edit an existing event, in the order in which a new one is set up.
-var Steps = []*Step{Details, Dates, SeatingPlan, Prices, Allocations, Phases, Codes, Checkout}
+var Steps = []*Step{Details, Dates, SeatingPlan, Prices, Payment, Allocations, Phases, Codes, Checkout}
 
 var (
 	title     = field{key: "title", label: "Title", width: 12}
@@ -143,16 +157,17 @@ var Details = &Step{Path: "details", Title: "Details", edit: editDetails,
 // SeatingPlan is the step for the sections of the seating plan.
 var SeatingPlan = &Step{Path: "seating", Title: "Seating plan", ofPlan: true, groups: []group{
 	datesOfPlan,
+	standingOfOwnPlan,
 	{
-		title: "Sections",
-		list:  "sections",
-		add:   "Add a section",
-		intro: "Ticket types without seats have their quantities under Prices.",
-		refs:  sectionRefs,
-		shown: func(f *Form) bool { return len(f.stored.list("sections")) <= sectionsShownMax },
+		title:  "Sections",
+		list:   "sections",
+		add:    "Add a section",
+		layout: Table,
+		refs:   sectionRefs,
+		shown:  func(f *Form) bool { return len(f.stored.list("sections")) <= sectionsShownMax },
 		fields: []field{
 			name,
-			{key: "tier", label: "Price category", kind: choice, options: namesOf("tiers", "Choose…")},
+			{key: "tier", label: "Price category", kind: choice, options: namesOf("tiers", locale.Message("Choose…"))},
 			{key: "capacity", label: "Standing capacity", kind: number, shown: lacks("rows")},
 			{key: "seats", label: "Seats", kind: fixed, shown: has("rows"), get: seatsOfSection},
 			{key: "rows", label: "Or rows of seats", example: "A-M x 20", shown: isNew,
@@ -168,12 +183,12 @@ const sectionsShownMax = 200
 var ReplaceSeatingPlan = &Step{Path: "plan", Title: "Seating plan", edit: setSeatingPlan, ofPlan: true, groups: []group{
 	datesOfNewPlan,
 	{title: "Choose a seating plan", fields: []field{
-		{key: template.key, label: template.label, kind: tiles, width: 12, get: templateOfPlan,
-			options: func(*Form) []Option { return append(slices.Clip(templates), ownPlan) }},
-		{key: "seating.capacity", label: "Standing capacity", kind: number, width: 3, get: standingCapacity},
-		templateSize("rows", "Rows"),
-		templateSize("seats", "Seats per row"),
-		templateSize("balcony", "Balcony rows"),
+		{key: templateKey, label: "Venue type", kind: tiles, width: 12, get: templateOfPlan,
+			options: planChoices},
+		{key: "seating.capacity", label: "Standing capacity", kind: number, width: 3, get: sizeOfPlan("capacity")},
+		{key: "seating.rows", label: "Rows", kind: number, width: 3, get: sizeOfPlan("rows")},
+		{key: "seating.seats", label: "Seats per row", kind: number, width: 3, get: sizeOfPlan("seats")},
+		{key: "seating.balcony", label: "Balcony rows", kind: number, width: 3, get: sizeOfPlan("balcony")},
 		{key: PlanKey, label: "Seating plan", kind: planFile, width: 12, get: always(""),
 			hint: "CSV or XLSX with the columns section, row, seat and, if you like, tier (the price category), x and y. " +
 				"A standing area is one line without row and seat, with the column capacity. Or " +
@@ -181,17 +196,11 @@ var ReplaceSeatingPlan = &Step{Path: "plan", Title: "Seating plan", edit: setSea
 	}},
 }}
 
-// Prices is the step for prices, fees, tax and the payment account.
+// Prices is the step for what tickets cost.
 var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edit: editPrices,
-	InShow: "These apply to every date, apart from the prices and tax rates that a date has from its price class or of its own.",
+	InShow: "These prices apply to every date, unless it has a price class or prices of its own.",
 	groups: []group{
-		{title: "Price types (concessions)", folded: true, list: "price_types", add: "Add a price type", first: []string{"Adult", "Child"},
-			intro:     "Such as adult, child or student. Each adds a price field above, and buyers choose one per ticket.",
-			priceRefs: []string{"tiers.*.prices.?", priceSteps + ".*.prices.?", "dates.*.type_prices.?", "price_classes.*.type_prices.?"}, fields: []field{
-				name,
-				{key: "per_order", label: "Maximum per order", kind: number, example: "No limit"},
-				{key: "needs_code", label: "Requires an access code", kind: tick},
-			}},
+		priceTypes,
 		ticketTypes,
 		priceCategories,
 		priceClasses,
@@ -200,35 +209,44 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 			folded:  true,
 			list:    priceSteps,
 			add:     "Add an early bird price",
+			layout:  Table,
 			columns: priceColumns,
-			intro:   "An early bird price applies until its end date or until its quantity is sold. If there are several, they apply in this order.",
+			intro:   "Each applies until it ends or its tickets are sold. If a category has several, they apply in this order.",
 			fields: []field{
-				{key: "name", label: "Name", width: 6, example: "Early bird", standIn: anyName},
-				{key: "tier", label: "Price category", kind: choice, width: 6, options: tierRows,
+				{key: "name", label: "Name", example: "Early bird", standIn: anyName},
+				{key: "tier", label: "Price category", kind: choice, options: tierRows,
 					get: func(_ *Form, entry object) string { return entry.text("tier") }},
-				{key: "until", label: "Ends", kind: saleTime, width: 6},
-				{key: "seats", label: "Or after this many seats", kind: number, width: 6},
+				{key: "until", label: "Ends", kind: saleTime},
+				{key: "seats", label: "Or after this many seats", kind: number},
 			},
 		},
-		{title: "Booking fees", folded: true, fields: []field{
-			{key: "checkout.fees.per_seat", label: "Fee per ticket", kind: price},
-			{key: "checkout.fees.per_order", label: "Fee per order", kind: price},
-			{key: "checkout.fees.percent", label: "Percentage fee", kind: percent},
-			{key: "checkout.fees.name", label: "Fee name shown to buyers", example: "Fees"},
-			{key: "checkout.fees.keep", label: "Keep the fees when a buyer asks for a refund", kind: tick, width: 8},
+		{title: "Currency", folded: true, fields: []field{currency}},
+	}}
+
+// Payment is the step for how buyers pay, and for fees, tax and receipts.
+var Payment = &Step{Path: "payment", Title: "Payment and tax",
+	InShow: "These apply to every date. Under Dates, a date can have its own tax rates.",
+	groups: []group{
+		{title: "How buyers pay", fields: []field{
+			{key: accountKey, label: "Account", kind: choice, width: 6, options: accounts, standIn: "acct"},
+			{key: "checkout.mode", label: "Mode", kind: choice, width: 6, standIn: "test",
+				options: options("", "No payments", "test", "Test (no real payments)", "live", "Live")},
+			{key: methodsKey, label: "Payment methods", kind: ticks, width: 12, options: paymentMethods,
+				hint: "With none ticked, buyers can use all that the account has."},
+			{key: "checkout.invoices", label: "Staff can sell by invoice", kind: tick, width: 12},
+			{key: "checkout.bank_transfer", label: "Buyers can pay by bank transfer", kind: tick, width: 12,
+				hint: "Needs an IBAN under Seller details. The legal name there must be that of the account's holder."},
+			{key: "checkout.bank_transfer_days", label: "Working days to transfer", kind: number},
 		}},
 		{title: "Tax", fields: []field{
 			{key: "checkout.tax.percent", label: "Tax rate", kind: percent, standIn: "0", hint: "VAT or sales tax. Enter 0 if you charge no tax."},
-			{key: "checkout.tax.included", label: "Prices and fees include tax", kind: tick, width: 8},
-		}},
-		{title: "Tax on fees and add-ons", folded: true, intro: "Only needed if their rate differs from that of tickets.", fields: []field{
-			{key: "checkout.tax.fees", label: "Tax rate for fees", kind: percent},
-			{key: "checkout.tax.add_ons", label: "Tax rate for add-ons", kind: percent},
+			{key: "checkout.tax.fees", label: "Tax rate for fees", kind: percent, example: "Same"},
+			{key: "checkout.tax.add_ons", label: "Tax rate for add-ons", kind: percent, example: "Same"},
+			{key: "checkout.tax.included", label: "Prices and fees include tax", kind: tick, width: 12},
 		}},
 		{
-			title:  "Seller details",
-			folded: true,
-			intro:  "Printed on receipts, invoices and credit notes. Documents already issued do not change.",
+			title: "Seller details",
+			intro: "Printed on receipts, invoices and credit notes. Documents already issued do not change.",
 			fields: []field{
 				{key: "seller.name", label: "Legal name"},
 				{key: "seller.address", label: "Postal address"},
@@ -238,17 +256,12 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 				{key: "seller.invoice_years", label: "Keep invoices for (years)", kind: number},
 			},
 		},
-		{title: "Payment", fields: []field{
-			currency,
-			{key: accountKey, label: "Account", kind: choice, options: accounts, standIn: "acct"},
-			{key: "checkout.mode", label: "Mode", kind: choice, standIn: "test",
-				options: options("", "No payments", "test", "Test (no real payments)", "live", "Live")},
-			{key: "checkout.methods", label: "Payment methods", kind: lines, width: 6,
-				hint: "One per line, such as card or paypal. Leave empty to offer all that the account has."},
-			{key: "checkout.invoices", label: "Staff can sell by invoice", kind: tick, width: 12},
-			{key: "checkout.bank_transfer", label: "Buyers can pay by bank transfer", kind: tick, width: 12,
-				hint: "Needs an IBAN under Seller details. The legal name there must be that of the account's holder."},
-			{key: "checkout.bank_transfer_days", label: "Working days to transfer", kind: number},
+		{title: "Booking fees", folded: true, fields: []field{
+			{key: "checkout.fees.per_seat", label: "Fee per ticket", kind: price, width: 3},
+			{key: "checkout.fees.per_order", label: "Fee per order", kind: price, width: 3},
+			{key: "checkout.fees.percent", label: "Percentage fee", kind: percent, width: 3},
+			{key: "checkout.fees.name", label: "Fee name shown to buyers", example: "Fees", width: 3},
+			{key: "checkout.fees.keep", label: "Keep the fees when a buyer asks for a refund", kind: tick, width: 12},
 		}},
 		{title: "Donations", folded: true, intro: "Buyers can add one at the checkout. It has no fee or tax.", fields: []field{
 			{key: "checkout.donations.max", label: "Largest donation", kind: price, example: "No donations"},
@@ -261,7 +274,7 @@ var Allocations = &Step{Path: "allocations", Title: "Allocations", finish: alloc
 	InShow: "An allocation's name and release are the show's. Its seats and quantities belong to each date.",
 	groups: []group{
 		datesOfHolds,
-		{title: "Allocations", list: "allocations", add: "Add an allocation", columns: standingColumns,
+		{title: "Allocations", list: "allocations", add: "Add an allocation", layout: Table, columns: standingColumns,
 			intro: "Hold seats for the artist, the house, the press or members. The box office, a code or a phase issues them.",
 			refs:  []string{"phases.*.allocations.*", "dates.*.allocations.*.name"}, fields: []field{
 				name,
@@ -277,20 +290,22 @@ var Phases = &Step{Path: "phases", Title: "Sale phases", prepare: hideDefaultBea
 		{title: "Phases", list: "phases", add: "Add a phase", sortBy: "opens",
 			intro: "Who may buy, and when. Phases, such as a presale, open and close automatically. Without any, you open the sale manually.",
 			fields: append([]field{
-				{key: "name", label: "Name", example: "General sale", standIn: anyName},
-				{key: "opens", label: "Opens", kind: saleTime},
-				{key: "closes", label: "Closes", kind: saleTime, hint: "Leave blank to close when the next phase opens."},
+				{key: "name", label: "Name", width: 6, example: "General sale", standIn: anyName},
 				{
 					key:   "audience",
 					label: "Who may buy",
 					kind:  audience,
+					width: 6,
 					options: options("", "Everyone", "codes", "People with an access code", invited,
 						"Invited email addresses", attendees, "People who have attended before"),
 				},
-				{key: "attended_before", label: "Attended before", kind: day,
+				{key: "opens", label: "Opens", kind: saleTime, width: 6},
+				{key: "closes", label: "Closes", kind: saleTime, width: 6, explain: endOfPhase,
+					hint: "Leave blank to close when the next phase, or its waiting room, opens."},
+				{key: "attended_before", label: "Attended before", kind: day, width: 6,
 					hint: "They confirm the address with which they came to one of your events before this day."},
-				{key: "seats_per_order", label: "Tickets per order", kind: number, example: "Event default"},
-				{key: "seats_per_person", label: "Tickets per person", kind: number, example: "Event default"},
+				{key: "seats_per_order", label: "Tickets per order", kind: number, example: "Event default", folded: true},
+				{key: "seats_per_person", label: "Tickets per person", kind: number, example: "Event default", folded: true},
 				{key: inviteKey, label: "Invite these email addresses", kind: lines, width: 6, get: always(""),
 					hint: "One per line. Buyers verify their address with an email link. The shop sends no invitations."},
 				{
@@ -302,9 +317,9 @@ var Phases = &Step{Path: "phases", Title: "Sale phases", prepare: hideDefaultBea
 					shown: hasInvited,
 				},
 				{key: "invited", label: "On the list", kind: fixed, width: 12, get: countInvited, shown: hasInvited},
-				{key: "allocations", label: "Seats on sale", kind: ticks, options: allocationNames,
+				{key: "allocations", label: "Seats on sale", kind: ticks, width: 12, options: allocationNames,
 					hint: "Leave unticked to sell the public seats.", shown: eventHas("allocations")},
-				{key: "waiting_room", label: "Use a waiting room", kind: tick},
+				{key: "waiting_room", label: "Use a waiting room", kind: tick, width: 12},
 				{key: "join_before", label: "Open the waiting room early by", kind: minutes, example: "30"},
 			}, ballotFields...)},
 		{title: "Waiting room without phases", shown: hasOwnQueue, fields: []field{
@@ -332,7 +347,7 @@ var Phases = &Step{Path: "phases", Title: "Sale phases", prepare: hideDefaultBea
 				{key: "queue.unweighted", label: "Do not lower the odds of many entries from one IP network", kind: tick, width: 12,
 					hint: "Applies to queues and ballots. Not recommended: a bot can then win by entering many times."},
 			}},
-		{title: "Bot protection",
+		{title: "Bot protection", folded: true,
 			intro: "Protects waiting rooms, ballots, the waitlist and free tickets. Browsers solve the puzzle automatically.",
 			fields: []field{
 				{key: "queue.challenge", label: "Challenge", kind: choice,
@@ -349,14 +364,14 @@ var Phases = &Step{Path: "phases", Title: "Sale phases", prepare: hideDefaultBea
 
 // Codes is the step for codes. Access codes are not part of the event file: the caller reads their inputs.
 var Codes = &Step{Path: "codes", Title: "Codes", groups: []group{
-	{title: "Promo codes", list: "checkout.promos", key: "hash", add: "Add a promo code",
+	{title: "Promo codes", list: "checkout.promos", key: "hash", add: "Add a promo code", layout: Table,
 		intro: "Buyers enter these promo codes at checkout. Keep a note of each code: it cannot be shown again.",
 		fields: []field{
-			{key: "code", label: "Code", width: 3, shown: isNew},
-			{key: "hash", label: "Code", kind: fixed, width: 3, shown: has("hash"), get: endOfHash},
-			{key: "percent", label: "Discount", kind: percent, width: 3},
-			{key: "amount", label: "Or a fixed amount", kind: price, width: 3},
-			{key: "uses", label: "Maximum uses", kind: number, width: 3, example: "No limit"},
+			{key: "code", label: "Code", shown: isNew},
+			{key: "hash", label: "Code", kind: fixed, column: "code", shown: has("hash"), get: endOfHash},
+			{key: "percent", label: "Discount", kind: percent},
+			{key: "amount", label: "Or a fixed amount", kind: price},
+			{key: "uses", label: "Maximum uses", kind: number, example: "No limit"},
 		}},
 	{title: "New access codes", button: "Create the codes",
 		intro: "They let buyers into a presale, or unlock an allocation or a price type.", fields: []field{
@@ -378,11 +393,11 @@ var Codes = &Step{Path: "codes", Title: "Codes", groups: []group{
 				get:     always("1"),
 			},
 			{key: "access.phase", label: "Valid in", kind: choice, width: 3, get: always(""),
-				options: namesOf("phases", "Every phase")},
+				options: namesOf("phases", locale.Message("Every phase"))},
 			{key: "access.allocation", label: "Unlocks allocation", kind: choice, width: 3, get: always(""),
-				options: namesOf("allocations", "No allocation")},
+				options: namesOf("allocations", locale.Message("No allocation"))},
 			{key: "access.price_type", label: "Unlocks price type", kind: choice, width: 3, get: always(""),
-				options: namesOf("price_types", "None")},
+				options: namesOf("price_types", locale.Message("None"))},
 		}},
 	{title: "Revoke access codes", button: "Revoke the codes", folded: true, fields: []field{
 		{key: "access.revoke", label: "Codes to revoke", kind: lines, width: 12, get: always(""),
@@ -424,36 +439,37 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout",
 				hint: "Otherwise buyers only see a notice when few tickets are left."},
 		}},
 		{title: "Transfers, resale and exchanges", fields: []field{
-			{key: "transfers.enabled", label: "Ticket holders can transfer tickets", kind: tick, width: 6},
+			{key: "transfers.enabled", label: "Ticket holders can transfer tickets", kind: tick, width: 12},
 			{key: "transfers.until_hours_before", label: "Transfer deadline (hours before the start)", kind: number,
 				width: 6, example: "At the start"},
-			{key: "resale.enabled", label: "Buyers can return tickets for resale", kind: tick, width: 6},
+			{key: "resale.enabled", label: "Buyers can return tickets for resale", kind: tick, width: 12},
 			{key: "resale.until_hours_before", label: "Return deadline (hours before the start)", kind: number,
 				width: 6, example: "At the start"},
-			{key: "exchanges.enabled", label: "Buyers can exchange and upgrade tickets", kind: tick, width: 6},
+			{key: "exchanges.enabled", label: "Buyers can exchange and upgrade tickets", kind: tick, width: 12},
 			{key: "exchanges.until_hours_before", label: "Exchange deadline (hours before the start)", kind: number,
 				width: 6, example: "At the start"},
-			{key: "personalized", label: "Personalized tickets", kind: tick, width: 6,
+		}},
+		{title: "Names and QR codes", folded: true, fields: []field{
+			{key: "personalized", label: "Personalized tickets", kind: tick, width: 12,
 				hint: "Each ticket has a name for an ID check at the door. Transfers are off, and resale is on."},
-			{key: "email_attendees", label: "Email each attendee their own ticket", kind: tick, width: 6,
+			{key: "email_attendees", label: "Email each attendee their own ticket", kind: tick, width: 12,
 				hint: "Buyers can enter an email address for each ticket."},
 			{key: "ticket_codes.from_hours_before", label: "Delay QR codes until (hours before the start)", kind: number,
 				width: 6, example: "No delay", hint: "Withholding QR codes until shortly before the event deters touts."},
 		}},
-		{title: "Add-ons", folded: true, list: "add_ons", refs: []string{"entrances.*.admits.*"}, add: "New add-on",
+		{title: "Add-ons", folded: true, list: "add_ons", refs: []string{"entrances.*.admits.*"}, add: "New add-on", layout: Table,
 			priceRefs: []string{"dates.*.add_on_prices.?", "price_classes.*.add_on_prices.?"},
 			intro:     "Things that buyers can add to their tickets, such as parking or a programme.", fields: []field{
-				{key: "name", label: "Name", width: 3, standIn: anyName},
-				{key: "price", label: "Price", kind: price, width: 3, standIn: "0"},
-				{key: "stock", label: "Stock", kind: number, width: 3, standIn: "1"},
-				{key: "per_order", label: "Maximum per order", kind: number, width: 3, example: "4"},
-				daysField("Redeemable once on each ticked day, or once in total if none is ticked."),
+				{key: "name", label: "Name", standIn: anyName},
+				{key: "price", label: "Price", kind: price, standIn: "0"},
+				{key: "stock", label: "Stock", kind: number, standIn: "1"},
+				{key: "per_order", label: "Maximum per order", kind: number, example: "4"},
+				daysOfAddOn,
 			}},
 		entrances,
 		{title: "Questions", folded: true, list: "questions", add: "Add a question", intro: "What buyers fill in before they pay.",
 			fields: []field{
-				{key: "label", label: "Question", width: 8, standIn: anyName},
-				{key: "name", label: "Column in reports", standIn: anyName, derive: fromLabel},
+				{key: "label", label: "Question", width: 12, standIn: anyName},
 				{key: "type", label: "Answer type", kind: choice,
 					options: options("", "Text", "choice", "Choice from a list", "consent", "Checkbox",
 						"marketing", "Checkbox: consent to marketing")},
@@ -465,6 +481,7 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout",
 				},
 				{key: "required", label: "Required", kind: tick},
 				{key: "choices", label: "Choices", kind: lines, width: 6, hint: "One per line."},
-				{key: "url", label: "Link to more information", width: 6, example: "https://"},
+				{key: "name", label: "Column in reports", folded: true, standIn: anyName, derive: fromLabel},
+				{key: "url", label: "Link to more information", width: 8, folded: true, example: "https://"},
 			}},
 	}}

@@ -6,10 +6,11 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 func TestAFormWithTooManySavedValuesIsNotDecoded(t *testing.T) {
-	f := Draft("eur")
+	f := Draft("eur", locale.English)
 	f.Read(url.Values{"saved": {"{" + strings.Repeat(`"a":"",`, 300_000) + `"a":""}`}})
 	if got := strings.Join(f.general, "; "); got != "the form could not be read: reload the page" {
 		t.Errorf("got the mistakes %q, want that the form could not be read: reload the page", got)
@@ -24,19 +25,19 @@ func TestNoFoldHidesAnError(t *testing.T) {
 	}
 	tried := 0
 	for _, step := range Steps {
-		form, err := New(step, file, "")
+		form, err := New(step, file, "", locale.English)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i, card := range form.Cards() {
-			if !card.Foldable || card.InUse || len(card.Rows) == 0 {
+			if !card.Foldable || card.IsOpen || len(card.Rows) == 0 {
 				continue
 			}
 			for _, input := range card.Rows[0].Inputs {
 				tried++
 				clear(form.errors)
 				form.Fail(input.Name, "it is missing")
-				if !form.Cards()[i].InUse {
+				if !form.Cards()[i].IsOpen {
 					t.Errorf("%q is closed with an error at %s, want it open", card.Title, input.Name)
 				}
 			}

@@ -8,17 +8,36 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 // This file has the list of tiers. Without numbered seats they are ticket types, each with its days, price and quantity.
 
 var (
-	ticketTypes = group{title: "Ticket types", list: "tiers", add: "Add a ticket type", columns: tierColumns, refs: tierRefs,
-		intro:     "What you sell, such as General admission or VIP.",
-		priceRefs: tierPriceRefs, fields: tierFields, shown: func(f *Form) bool { return !f.hasSeats() }}
-	priceCategories = group{title: "Price categories", list: "tiers", add: "Add a price category", columns: tierColumns,
-		intro: "The price of a seat depends on its category, such as Stalls or Balcony. For concessions, add price types below.",
-		refs:  tierRefs, priceRefs: tierPriceRefs, fields: tierFields, shown: (*Form).hasSeats}
+	ticketTypes = group{title: "Ticket types", list: "tiers", add: "Add a ticket type", layout: Table, columns: tierColumns,
+		columnList: &priceTypes, refs: tierRefs, priceRefs: tierPriceRefs, fields: tierFields,
+		shown: func(f *Form) bool { return !f.hasSeats() }}
+	priceCategories = group{title: "Price categories", list: "tiers", add: "Add a price category", layout: Table,
+		columns: tierColumns, columnList: &priceTypes, refs: tierRefs, priceRefs: tierPriceRefs, fields: tierFields,
+		shown: (*Form).hasSeats}
+	priceTypes = group{title: "Price types (concessions)", folded: true, list: "price_types", add: "Add a price type", layout: Table,
+		first:     []string{locale.Message("Adult"), locale.Message("Child")},
+		intro:     "Each is a column of the prices. Buyers choose one for each ticket.",
+		priceRefs: []string{"tiers.*.prices.?", priceSteps + ".*.prices.?", "dates.*.type_prices.?", "price_classes.*.type_prices.?"},
+		fields: []field{
+			name,
+			{key: "per_order", label: "Maximum per order", kind: number, example: "No limit"},
+			{key: "needs_code", label: "Requires an access code", kind: tick},
+		}}
+
+	// standingOfOwnPlan has the quantities that the step Prices cannot offer, because it sees only the show's seating plan.
+	standingOfOwnPlan = group{title: "Tickets without a seat", list: "tiers", layout: Table,
+		shown: func(f *Form) bool { return f.show != nil && f.opened.Plan != "" },
+		only:  has("quantity"),
+		fields: []field{
+			{key: "name", label: "Ticket type", kind: fixed, get: func(_ *Form, tier object) string { return tier.text("name") }},
+			{key: "quantity", label: "Quantity", kind: number, standIn: "1"},
+		}}
 
 	tierRefs = []string{"sections.*.tier", "sections.*.rows.*.tier", "sections.*.rows.*.seat_tiers.!", "plans.*.sections.*.tier",
 		"plans.*.sections.*.rows.*.tier", "plans.*.sections.*.rows.*.seat_tiers.!", "entrances.*.admits.*"}
@@ -26,13 +45,13 @@ var (
 		"price_classes.*.prices.?", "price_classes.*.early_prices.?", "price_classes.*.type_prices.*.?"}
 	tierFields = []field{
 		name,
-		{key: "description", label: "Description", example: "What it includes"},
-		{key: "per_person", label: "Limit per person", kind: number, example: "No limit"},
+		{key: "description", label: "Description", width: 12, folded: true, example: "What it includes"},
+		{key: "per_person", label: "Limit per person", kind: number, folded: true, example: "No limit"},
 		{key: "min_price", label: "Buyers choose: minimum", kind: price, folded: true, example: "0"},
 		{key: "max_price", label: "Buyers choose: maximum", kind: price, folded: true, example: "Fixed price",
 			hint: "With a maximum, buyers choose what they pay. The price is then your suggestion."},
 		{key: "days", label: "Days", kind: ticks, shown: eventHas("days"), options: func(f *Form) []Option {
-			return append([]Option{{Value: eventfile.AllDays, Text: "All days"}}, namesOf("days", "")(f)[1:]...)
+			return append([]Option{{Value: eventfile.AllDays, Text: f.l.Text("All days")}}, namesOf("days", "")(f)[1:]...)
 		}},
 	}
 )
@@ -43,9 +62,9 @@ func tierColumns(f *Form) []field {
 	quantity := field{key: "quantity", label: "Quantity", kind: number, shown: lacksSections}
 	switch limits := f.spec.DayLimits(); {
 	case limits.Any():
-		quantity.example = "As many as its days allow"
+		quantity.hint = locale.Message("Leave blank to sell as many as its days allow.")
 	case f.hasSeats():
-		quantity.hint = "Only for tickets without a seat."
+		quantity.hint = locale.Message("Only for tickets without a seat.")
 	}
 	return append(priceColumns(f), quantity)
 }
@@ -82,7 +101,7 @@ func checkTicketTypes(f *Form, file object) {
 	for i, tier := range file.list("tiers") {
 		input := f.written[fmt.Sprintf("tiers[%d].days", i)]
 		if input != "" && tier.get("days") == nil && !f.skipped[input] {
-			f.Fail(input, "tick its days, or all days")
+			f.fail(input, f.l.Text("tick its days, or all days"))
 		}
 		if tier.get("quantity") != nil && !slices.Contains(hadQuantity, tier.text("name")) {
 			f.noteDatesWithout(tier.text("name"))
@@ -99,7 +118,7 @@ func (f *Form) noteDatesWithout(ticketType string) {
 		}
 	}
 	if len(dates) > 0 {
-		f.note(fmt.Sprintf("“%s” is not sold on dates with their own seating plan, unless you give it a section there: %s",
-			ticketType, strings.Join(dates, "; ")))
+		f.note(f.l.Text("“{name}” is not sold on dates with their own seating plan, unless you give it a section there: {dates}",
+			"name", ticketType, "dates", strings.Join(dates, "; ")))
 	}
 }

@@ -23,9 +23,11 @@ const (
 
 var (
 	savedVenue = field{key: "venue.pick", label: "Saved venue", kind: choice, width: 12, get: always(""),
-		hint:    "The event gets a copy of its name, address, time zone and seating plan.",
-		shown:   func(f *Form, _ object) bool { return len(f.venues) > 0 },
-		options: func(f *Form) []Option { return append([]Option{{Text: "As entered here"}}, f.savedVenueOptions()...) }}
+		hint:  "The event gets a copy of its name, address, time zone and seating plan.",
+		shown: func(f *Form, _ object) bool { return len(f.venues) > 0 },
+		options: func(f *Form) []Option {
+			return append([]Option{{Text: f.l.Text("As entered here")}}, f.savedVenueOptions()...)
+		}}
 	venueOfDate = field{key: savedVenue.key, label: "Venue and seating plan", kind: choice, width: 8, get: always(""),
 		options: venuesOfDate}
 )
@@ -50,14 +52,15 @@ func (f *Form) savedVenueOptions() (all []Option) {
 }
 
 func venuesOfDate(f *Form) []Option {
-	all := []Option{{Text: "As entered here"}, {Value: showsVenue, Text: "Same as the show"}}
+	all := []Option{{Text: f.l.Text("As entered here")}, {Value: showsVenue, Text: f.l.Text("Same as the show")}}
 	listed := map[[2]string]bool{{}: true}
 	for _, date := range f.stored.list("dates") {
 		if key := [2]string{date.text("venue.name"), date.text("venue.plan")}; !listed[key] {
 			listed[key] = true
 			place := strings.Trim(date.text("venue.city")+", "+key[0], ", ")
 			starts := strings.Replace(dateTime.show(date.text("starts"), zoneOf(date, f.stored)), "T", " ", 1)
-			all = append(all, Option{Value: venueOfPrefix + date.text("name"), Text: "Same as " + starts + ": " + place})
+			all = append(all, Option{Value: venueOfPrefix + date.text("name"),
+				Text: f.l.Text("Same as {date}: {venue}", "date", starts, "venue", place)})
 		}
 	}
 	return append(all, f.savedVenueOptions()...)
@@ -98,7 +101,7 @@ func pickVenues(f *Form, file object) {
 		}
 		if date.text("venue.plan") != planBefore && date.get("allocations") != nil {
 			delete(date, "allocations")
-			f.note("a date that gets another seating plan loses the seats that only it had in allocations")
+			f.note(f.l.Text("a date that gets another seating plan loses the seats that only it had in allocations"))
 		}
 	}
 }
@@ -109,7 +112,7 @@ func (f *Form) pickSaved(file, into object, picked, input string) (hasPlan bool)
 	slug, name, _ := strings.Cut(picked, "/")
 	at := slices.IndexFunc(f.venues, func(v organizer.Venue) bool { return v.Slug == slug })
 	if at < 0 {
-		f.Fail(input, "this venue is no longer saved")
+		f.fail(input, f.l.Text("this venue is no longer saved"))
 		return false
 	}
 	into["venue"] = object{"saved": slug}
@@ -137,7 +140,8 @@ func (f *Form) addTiers(file object, names []string) {
 			tier["price"] = holdfast.Money{AmountMinor: highestTicketPrice(f.spec), Currency: f.spec.Currency}.Decimal()
 		}
 		tiers = append(tiers, tier)
-		f.note(fmt.Sprintf("the new price category “%s” costs %s for now: set its price under Prices", name, tier["price"]))
+		f.note(f.l.Text("the new price category “{name}” costs {price} for now: set its price under Prices",
+			"price", decimalIn(f.l, tier.text("price")), "name", name))
 	}
 	file["tiers"] = tiers
 }

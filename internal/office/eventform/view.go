@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
@@ -11,17 +12,39 @@ import (
 
 // This file describes a form for its template.
 
+// Layout says how a card shows the entries of its list.
+type Layout string
+
+// The layouts. Without one, each entry is a block of fields.
+const (
+	Table     Layout = "table" // a line for each entry, and a column for each field that is not folded
+	DateTable Layout = "dates" // the same, with the state of each date
+)
+
 // Card is a group of inputs, or a list of rows.
 type Card struct {
 	Title, Intro string
 	Foldable     bool
-	InUse        bool   // it has an entry, a value or an error, so a foldable card starts open
+	IsCollapsed  bool   // shown like a foldable card, but in its place
+	IsOpen       bool   // a foldable card has an entry, an error or a value that is not saved
+	Summary      string // what a foldable card has, for while it is closed
 	Button       string // text of its own button, if it has one
 	List, Add    string // the list's name, and the text of the button that adds a row; empty without a list
 	Rows         []Row  // one, if there is no list
-	IsTable      bool
-	IsFixed      bool // rows can be neither added nor removed
+	IsFixed      bool   // rows can be neither added nor removed
+	Layout       Layout
+
+	Columns []Column // of a Table
+	// ColumnList and AddColumn are List and Add of the card whose rows are columns of this one.
+	ColumnList, AddColumn string
+	IsColumnList          bool // this is such a card, so the page needs it only if it has rows
 }
+
+// Column is the heading of a Table's column.
+type Column struct{ Label, Control, Unit, Hint string }
+
+// Span returns the number of all columns of a Table, with that of its buttons.
+func (c Card) Span() int { return len(c.Columns) + 1 }
 
 // Row is the inputs of one entry of a list.
 type Row struct {
@@ -32,14 +55,15 @@ type Row struct {
 	Gone   bool   // that box is ticked
 	Error  string
 	Inputs []Input
-	// Summary says what is set in the folded inputs. They start open if one has a mistake, or the row is new.
+	Cells  []*Input // in a Table, the input in each column, or nil
+	Note   string   // about the entry as a whole
+	// Summary says what is set in the folded inputs. They start open if one has a mistake.
 	Summary   string
 	HasFolded bool
 	IsOpen    bool
-	Grid      *Grid // nil unless some inputs are in one
-	// Name and IsChanged are for a row of a table. Name is empty if it is not stored.
-	Name      string
-	IsChanged bool
+	Grid      *Grid  // nil unless some inputs are in one
+	IsChanged bool   // an input differs from what is stored
+	Name      string // of a stored date
 
 	order string // by which a table is sorted
 }
@@ -57,7 +81,8 @@ type Input struct {
 	InGrid               bool
 	Distance             *Distance // only for the control saletime
 
-	cell cell
+	cell   cell
+	column string
 }
 
 // Mistake is one line of the summary above a form. Anchor and Label are empty if it belongs to no input.
@@ -71,37 +96,11 @@ func anchor(name string) string {
 // Cards returns what the page shows: the common settings, and then the foldable ones.
 func (f *Form) Cards() []Card {
 	var common, foldable []Card
-	for _, g := range f.groups() {
-		card := Card{Title: g.title, Intro: g.intro, Foldable: g.folded, Button: g.button, List: g.list, Add: g.add,
-			IsTable: g.isTable, IsFixed: g.only != nil}
-		for _, r := range f.rowsOf(g) {
-			if card.IsFixed && len(r.fields) == 0 {
-				continue
-			}
-			out := Row{
-				ID:     r.id,
-				Anchor: anchor(r.name),
-				Remove: r.name + removeKey,
-				Gone:   f.typed[r.name+removeKey] != "",
-				Title:  cmp.Or(f.typed[r.prefix+"name"], fmt.Sprint("number ", r.number)),
-				Error:  f.errors[r.name],
-			}
-			for j, x := range r.fields {
-				in := f.input(r.prefix+x.key, x)
-				in.Focus = j == 0 && r.name != "" && r.name == f.focus
-				out.add(in)
-				if g.list != "" || in.Error != "" || in.Value != "" {
-					card.InUse = true
-				}
-			}
-			out.IsOpen = out.IsOpen || r.entry == nil
-			out.Grid = gridOf(out.Inputs)
-			if g.isTable {
-				f.describeDate(&out, r)
-			}
-			card.Rows = append(card.Rows, out)
-		}
-		slices.SortStableFunc(card.Rows, func(a, b Row) int { return strings.Compare(a.order, b.order) })
+	groups := f.groups()
+	for _, g := range groups {
+		card := f.card(g, slices.ContainsFunc(groups, func(other group) bool {
+			return other.columnList != nil && other.columnList.list == g.list
+		}))
 		if card.Foldable {
 			foldable = append(foldable, card)
 		} else if !card.IsFixed || len(card.Rows) > 0 {
@@ -111,41 +110,146 @@ func (f *Form) Cards() []Card {
 	return append(common, foldable...)
 }
 
-// Table returns the card that is a table, or nil.
-func (f *Form) Table() *Card {
+func (f *Form) card(g group, isColumnList bool) Card {
+	card := Card{Title: f.l.Text(g.title), Intro: f.l.Text(g.intro), Foldable: g.folded, Button: f.l.Text(g.button),
+		List: g.list, Add: f.l.Text(g.add), Layout: g.layout, IsFixed: g.only != nil, IsColumnList: isColumnList}
+	if g.columnList != nil {
+		card.ColumnList = g.columnList.list
+		card.AddColumn = f.l.Text(g.columnList.add)
+	}
+	for _, r := range f.rowsOf(g) {
+		if card.IsFixed && len(r.fields) == 0 {
+			continue
+		}
+		out := f.describeRow(r)
+		if g.describe != nil {
+			g.describe(f, &out, r)
+		}
+		hasError := slices.ContainsFunc(out.Inputs, func(in Input) bool { return in.Error != "" })
+		isEdited := hasError || out.Error != "" || out.IsChanged || out.Gone || g.list != "" && r.entry == nil
+		if isColumnList { // the other card shows that it is in use
+			card.Summary = strings.TrimPrefix(card.Summary+", "+out.Title, ", ")
+		}
+		card.IsOpen = card.IsOpen || isEdited || g.list != "" && !isColumnList
+		card.Rows = append(card.Rows, out)
+	}
+	slices.SortStableFunc(card.Rows, func(a, b Row) int { return strings.Compare(a.order, b.order) })
+	if g.list == "" {
+		card.Summary = summaryOf(card.Rows[0].Inputs, card.Title)
+	}
+	if g.isScope { // it stays first, but a long run must not push the step's own settings off the screen
+		card.IsCollapsed = true
+		card.Summary = f.scopeInWords()
+	}
+	if g.layout == Table {
+		f.tabulate(&card, g)
+	}
+	return card
+}
+
+func (f *Form) describeRow(r row) Row {
+	out := Row{
+		ID:     r.id,
+		Anchor: anchor(r.name),
+		Remove: r.name + removeKey,
+		Gone:   f.typed[r.name+removeKey] != "",
+		Title:  cmp.Or(f.typed[r.prefix+"name"], f.l.Text("number {number}", "number", strconv.Itoa(r.number))),
+		Error:  f.errors[r.name],
+	}
+	var folded []Input
+	for i, x := range r.fields {
+		in := f.input(r.prefix+x.key, x)
+		in.Focus = i == 0 && r.name != "" && r.name == f.focus
+		if x.explain != nil && r.entry != nil {
+			in.Hint = cmp.Or(x.explain(f, r.entry), in.Hint)
+		}
+		out.Inputs = append(out.Inputs, in)
+		out.IsChanged = out.IsChanged || f.typed[in.Name] != f.saved[in.Name]
+		if in.Folded {
+			folded = append(folded, in)
+			out.IsOpen = out.IsOpen || in.Error != ""
+		}
+	}
+	out.HasFolded = len(folded) > 0
+	out.Summary = summaryOf(folded, "")
+	out.Grid = gridOf(out.Inputs)
+	return out
+}
+
+// summaryOf returns one line with the inputs that have a value. It does not repeat a heading as a label.
+func summaryOf(inputs []Input, heading string) string {
+	var parts []string
+	for _, in := range inputs {
+		if in.Value == "" {
+			continue
+		}
+		var chosen []string
+		for _, option := range in.Options {
+			if option.Chosen {
+				chosen = append(chosen, option.Text)
+			}
+		}
+		value := strings.TrimSpace(cmp.Or(strings.Join(chosen, ", "), in.Value) + " " + in.After)
+		switch {
+		case in.Control == controls[tick]:
+			parts = append(parts, in.Label)
+		case in.Label == heading:
+			parts = append(parts, value)
+		default:
+			parts = append(parts, in.Label+": "+value)
+		}
+	}
+	return strings.Join(parts, " · ")
+}
+
+// tabulate gives a card a column for each field that one of its rows has, and puts the inputs into them. A hint moves to its
+// column, so that the page has it once.
+func (f *Form) tabulate(card *Card, g group) {
+	done := map[string]bool{}
+	for _, x := range f.fieldsOf(g) {
+		heading := f.input("", x)
+		isInColumn := func(in Input) bool { return in.column == heading.column }
+		isUsed := slices.ContainsFunc(card.Rows, func(r Row) bool { return slices.ContainsFunc(r.Inputs, isInColumn) })
+		if x.folded || done[heading.column] || !isUsed {
+			continue
+		}
+		done[heading.column] = true
+		card.Columns = append(card.Columns, Column{heading.Label, heading.Control, heading.After, heading.Hint})
+		for i, r := range card.Rows {
+			var cell *Input
+			if at := slices.IndexFunc(r.Inputs, isInColumn); at >= 0 {
+				cell = &r.Inputs[at]
+				cell.Hint = ""
+			}
+			card.Rows[i].Cells = append(r.Cells, cell)
+		}
+	}
+}
+
+// DateTable returns the card with that layout, or nil.
+func (f *Form) DateTable() *Card {
 	cards := f.Cards()
-	if at := slices.IndexFunc(cards, func(card Card) bool { return card.IsTable }); at >= 0 {
+	if at := slices.IndexFunc(cards, func(card Card) bool { return card.Layout == DateTable }); at >= 0 {
 		return &cards[at]
 	}
 	return nil
-}
-
-func (r *Row) add(in Input) {
-	r.Inputs = append(r.Inputs, in)
-	if !in.Folded {
-		return
-	}
-	r.HasFolded = true
-	r.IsOpen = r.IsOpen || in.Error != ""
-	if in.Value != "" {
-		r.Summary = strings.TrimPrefix(r.Summary+" · "+strings.TrimSpace(in.Label+" "+in.Value+" "+in.After), " · ")
-	}
 }
 
 func (f *Form) input(name string, x field) Input {
 	in := Input{
 		Anchor:  anchor(name),
 		Name:    name,
-		Label:   x.label,
+		Label:   f.l.Text(x.label, x.names...),
 		Control: cmp.Or(controls[x.kind], "text"),
-		Value:   f.typed[name],
-		Example: x.example,
-		Hint:    x.hint,
+		Value:   f.shown(x, f.typed[name]),
+		Example: f.shown(x, f.l.Text(x.example)),
+		Hint:    f.l.Text(x.hint),
 		Folded:  x.folded,
 		Width:   cmp.Or(x.width, 4),
 		Error:   f.errors[name],
 		InGrid:  x.cell != cell{},
 		cell:    x.cell,
+		column:  cmp.Or(x.column, x.key),
 	}
 	switch x.kind {
 	case price:
@@ -153,15 +257,15 @@ func (f *Form) input(name string, x field) Input {
 	case percent:
 		in.After = "%"
 	case minutes:
-		in.After = "min"
+		in.After = f.l.Text("min")
 	case hours:
-		in.After = "hours"
+		in.After = f.l.Text("hours")
 	case dateTime:
 		if isDayOnly(in.Value) {
 			in.Control = dayAndTimeControl
 		}
 	case saleTime:
-		in.Value, in.Distance = distanceOf(in.Value)
+		in.Value, in.Distance = distanceOf(in.Value, f.l)
 	case address:
 		in.Before = "/e/"
 	}

@@ -246,7 +246,7 @@ func listOfKeys(path string) string {
 func elementName(n *yaml.Node, index int) string {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		switch n.Content[i].Value {
-		case "name", "names", "row", "rows", "code":
+		case "name", "names", "row", "rows", "code", "hash":
 			return n.Content[i+1].Value
 		}
 	}

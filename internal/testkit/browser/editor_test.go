@@ -176,13 +176,15 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.cardForDocs("editor-dates.png", ".card:has(.date-table)")
 	o.press("#continue", "capacity 456")
 	o.look("3-hall")
-	o.press("#continue", "Price types")
+	o.press("#continue", "Add a price type")
 
 	o.press(`[name=add][value=price_types]`, "Child")
 	o.fill("tiers[stalls].prices.#2", "19", "tiers[rear-stalls].prices.#2", "15", "tiers[balcony].prices.#2", "9,50")
+	o.look("4-prices")
+	o.press("#continue", "How buyers pay")
 	o.fill("seller.name", "City Theatre Ltd", "seller.address", "1 Market Street, London", "seller.tax_id",
 		"GB123456789")
-	o.look("4-prices")
+	o.look("4-payment")
 	o.formForDocs("editor-seller.png", "seller.")
 	o.press("#continue", "Add an allocation")
 
@@ -318,7 +320,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.press("[name=confirm]", "Paste this into your page")
 	o.look("11-website")
 	if *shots != "" || soak.Enabled() {
-		for _, path := range []string{"checkout", "file", "plan", "prices"} {
+		for _, path := range []string{"checkout", "file", "plan", "payment", "prices"} {
 			o.open("/dashboard/events/the-lighthouse-keeper/edit/" + path)
 			o.look("11-" + path)
 		}

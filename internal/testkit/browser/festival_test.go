@@ -61,7 +61,7 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	o.fill("days["+day(1)+"].capacity", "5")
 	o.look("festival-days")
 	o.press("#continue", "capacity")
-	o.press("#continue", "Price types")
+	o.press("#continue", "Add a price type")
 	o.look("festival-prices")
 	o.press(`#menu a[href$="/edit/checkout"]`, "Entrances")
 	o.look("festival-entrances")

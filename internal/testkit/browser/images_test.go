@@ -142,7 +142,7 @@ func TestImagesOfTheDashboard(t *testing.T) {
 		"editor-details": show + "/edit/details", "editor-prices": show + "/edit/prices",
 		"branding": "/organization", "team": "/organization/people", "api-keys": "/api-keys",
 	}
-	for name := range strings.FieldsSeq("review reports holds import turnstiles controls date rehearsals ballot") {
+	for name := range strings.FieldsSeq("review reports holds import turnstiles controls block date rehearsals ballot") {
 		pages[name] = event + "/" + name
 	}
 	for name := range strings.FieldsSeq("seating seats plan allocations phases codes checkout publish website copy file") {

@@ -48,14 +48,17 @@ func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	inspect(owner, "history", "Reseated from")
 
 	owner.open(pages + "/date")
+	owner.unfold("#postpone")
 	submit("#postpone", "starts", "2098-09-18T20:00", "New date for")
 	owner.do("confirm", click("#announce-change button"))
 	inspect(owner, "done", "Done")
 	buyer.openUntil(tickets, "the new date", shows("Return my tickets"))
 	inspect(buyer, "postponed", "Return my tickets")
+	owner.unfold("#cancel")
 	owner.do("review the cancellation", click("#cancel button"))
 	inspect(owner, "cancel", "To be refunded through the payment provider")
-	submit("#announce-change", "confirm", s.Event, "The event is cancelled\nDone")
+	owner.do("cancel", click("#announce-change [name=confirm]"), click("#announce-change button"))
+	inspect(owner, "confirm", "The event is cancelled\nDone")
 	buyer.openUntil(tickets, "the refund", shows("Your order was refunded"))
 	inspect(buyer, "cancelled", "Your order was refunded")
 }

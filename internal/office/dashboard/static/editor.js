@@ -1,4 +1,6 @@
 // Conveniences for the editor's forms and for Copy buttons. The pages also work without this script.
+import { t } from "./texts.js";
+
 const form = document.querySelector(".editor > form");
 
 // Ask before unsaved changes are lost.
@@ -12,7 +14,7 @@ for (const button of document.querySelectorAll("[data-copy]")) {
   button.hidden = !navigator.clipboard;
   button.addEventListener("click", async () => {
     await navigator.clipboard.writeText(document.getElementById(button.dataset.copy).value);
-    button.textContent = "Copied";
+    button.textContent = t('Copied');
   });
 }
 
