@@ -32,7 +32,7 @@ func TestAShowIsEditedOnceAndListedByDate(t *testing.T) {
 	s := newSite(t)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
-	owner.get("/dashboard/").want(200, "3 dates", "Wed 13 Mar 2041", "20 available")
+	owner.get("/dashboard/").want(200, "3 upcoming dates", "Wed 13 Mar 2041", "20 available")
 	owner.get("/dashboard/events/gala/dates").want(200, "Wednesday, 13 March 2041, 19:30", "Thursday, 14 March 2041")
 
 	// One edit changes all dates, from the page of any. A colleague's change of another field is kept.

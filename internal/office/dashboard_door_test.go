@@ -148,8 +148,8 @@ func TestCheckInStaffGetNoSalesFiguresAndNoDrafts(t *testing.T) {
 	steward := owner.as(holdfast.RoleCheckIn)
 	const api = "/dashboard/api/events"
 	for _, path := range []string{"/dashboard/", "/dashboard/events"} {
-		owner.get(path).want(200, "<b>2</b> sold", "Secret gig")
-		steward.get(path).want(200, gala).lacks("</b> sold", "Secret gig", "list=drafts")
+		owner.get(path).want(200, "2 sold", "Secret gig")
+		steward.get(path).want(200, gala).lacks(" sold", "Secret gig", "list=drafts")
 	}
 	steward.get("/dashboard/events?list=drafts").want(200).lacks("Secret gig")
 	steward.get(api).want(200, "gala").lacks("Secret gig")

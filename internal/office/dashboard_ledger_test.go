@@ -112,7 +112,7 @@ func TestAClosedMonthNeverChanges(t *testing.T) {
 	auditor.get("/dashboard/ledger/receipts.csv?period=2051-02").want(200, "E1-000004,credit_note,refund,E1-000001")
 	auditor.get("/dashboard/api/events/gala/orders/"+cash.String()+"/receipts").want(200, `"seller_name":"Acme Inc"`,
 		`{"tax_bps":700,"net_minor":-2336,"tax_minor":-164,"gross_minor":-2500}`)
-	auditor.get("/dashboard/ledger?year=2051").want(200, "January 2051", "Closed", "Open", "<option>abroad",
+	auditor.get("/dashboard/ledger?year=2051").want(200, "January 2051", "Closed", "Open", `<option value="abroad">Winter Gala (abroad)`,
 		"<td>All<td>7%<td>€46.72<td>€3.28<td>€50.00", "<td>Total<td><td>€50.08<td>€3.92<td>€54.00", "$25.00")
 	year := auditor.get("/dashboard/ledger?year=2051").want(200, "<td>January 2051<td>€50.08<td>€3.92<td>€54.00")
 	year.matches(`<dt>Gross</dt><dd><b>([^<]+)`, "€54.00 | $25.00")

@@ -164,7 +164,7 @@ func TestOrdersBeyondAFullPageAreOnTheNext(t *testing.T) {
 	b.post(gala+"/orders", "cursor", cursor).want(200, orders[0]).lacks(orders[1], last)
 }
 
-// A date without an end is listed for 24 hours, but the first page does not show it on the next day.
+// A date without an end is listed for 24 hours, but on the next day it takes no room from tonight's.
 func TestYesterdaysDatesLeaveTheFirstPageToTodays(t *testing.T) {
 	s := newSite(t)
 	var today []string
@@ -174,7 +174,8 @@ func TestYesterdaysDatesLeaveTheFirstPageToTodays(t *testing.T) {
 		s.addEvent(fmt.Sprint("today-", i), today[i], s.berlin(2, 9+i))
 	}
 	s.setClocks(s.berlin(2, 8))
-	s.as(holdfast.RoleBoxOffice).get("/dashboard/").want(200, today[:12:12]...).lacks(today[12], "Old tour")
+	p := s.as(holdfast.RoleBoxOffice).get("/dashboard/").want(200, today[:12:12]...).lacks(today[12])
+	p.part(`(?s)^(.*?)<h2>Last night`).lacks("Old tour")
 }
 
 // The error quotes the input. The end of many errors says what has happened to the order.

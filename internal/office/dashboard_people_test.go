@@ -30,7 +30,7 @@ func TestAFriendIsFoundShownAndErased(t *testing.T) {
 	s.as(holdfast.RoleViewer).get(gala).want(200).lacks(`name="find"`)
 	b.post(gala+"/orders", "find", "baum").want(200, friend+`/customer">Bob Baum`, "Holds a ticket from", `name="everywhere"`)
 	b.get(order+"/customer").want(200, "Valid tickets: 1 · Transferred to friends: 1")
-	b.get(friend+"/customer").want(200, "<h2>Bob Baum", "From a friend", "Valid tickets: 1", friend+"/personal-data").lacks("Back to the order")
+	b.get(friend+"/customer").want(200, "<h1>Bob Baum", "From a friend", "Valid tickets: 1", friend+"/personal-data").lacks("Back to the order")
 	b.get(order+"/personal-data").want(200, "Erase Jürgen Großmann", "Friends who hold tickets of this order are not erased")
 	b.get(friend+"/personal-data").want(200, "Erase Bob Baum", "The buyer who sent the ticket is not erased").lacks("Großmann")
 

@@ -55,8 +55,8 @@ func TestASeasonIsSetUpInItsForm(t *testing.T) {
 		}
 	}
 	wantSeason("at first", "{[gala "+thirdDate+"] Artist} [4500] 2040-12-01 10:00 true")
-	b.get(gala+"/dates").want(200, "3 dates and 1 season").find(`(?s)(Season ticket · Season from.*Leeds, Barn)`)
-	b.get("/dashboard/events?list=drafts").want(200, "<span>Season</span>")
+	b.get(gala+"/dates").want(200, "3 dates · 1 season").find(`(?s)(Season ticket<.*Season from.*Leeds, Barn)`)
+	b.get("/dashboard/events?list=drafts").want(200, `<span class="when">Season</span>`)
 	b.get(atSeason+"/edit").want(200, `value="45.00"`, `value="2040-12-01T10:00"`)
 	b.get(gala + "/edit/allocations").want(200).lacks(`value="` + seasonName)
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
@@ -19,12 +20,21 @@ type chart struct {
 	Top, Half  int    // labels of the vertical axis
 	From, To   string // labels at the ends of the time axis
 	Bars       []bar
-	Area, Line string // SVG path data
+	Area, Line string            // SVG path data
+	Currency   holdfast.Currency // if the values are amounts, in minor units
 
 	zone, timeLayout string
 }
 
-type bar struct{ Path, Text string }
+type bar struct {
+	Path, Time string
+	Value      int
+}
+
+// Amount returns a value of a chart that has a currency.
+func (c chart) Amount(minor int) holdfast.Money {
+	return holdfast.Money{AmountMinor: int64(minor), Currency: c.Currency}
+}
 
 // layoutFor returns how an axis of this length writes its times.
 func layoutFor(spanMs int64) string {
@@ -127,6 +137,16 @@ func calendarChart(days []view.Group) chart {
 	return c
 }
 
+// revenueChart draws an amount for each day from the first.
+func revenueChart(first time.Time, minor []int, currency holdfast.Currency) chart {
+	const topAtLeast = 200 // so that the axis has whole amounts
+	last := first.AddDate(0, 0, len(minor)-1)
+	c := newChart("Revenue per day", max(slices.Max(minor), topAtLeast), first.UnixMilli(), last.UnixMilli(), "UTC", "Mon 2 Jan")
+	c.Currency = currency
+	c.addBars(view.Series{FromMs: first.UnixMilli(), StepMs: dayMs, Sold: minor}, len(minor))
+	return c
+}
+
 // salesCurve draws how the tickets of some days, in any order, add up over time. It returns nil without days.
 func salesCurve(days []view.Group) *chart {
 	sold := map[int64]int{}
@@ -174,8 +194,9 @@ func (c *chart) addBars(s view.Series, bars int) {
 	width := 100 / float64(bars)
 	for i, n := range s.Sold {
 		c.Bars = append(c.Bars, bar{
-			Path: fmt.Sprintf("M%.2f 100V%.1fh%.2fV100z", (float64(i)+.1)*width, c.y(max(n, 0)), .8*width),
-			Text: c.time(s.FromMs+int64(i)*s.StepMs) + ": " + count(n),
+			Path:  fmt.Sprintf("M%.2f 100V%.1fh%.2fV100z", (float64(i)+.1)*width, c.y(max(n, 0)), .8*width),
+			Time:  c.time(s.FromMs + int64(i)*s.StepMs),
+			Value: n,
 		})
 	}
 }

@@ -26,7 +26,7 @@ func TestChartsChooseAUnitThatFitsTheSale(t *testing.T) {
 		s.Timeline = view.Series{StepMs: c.stepMs, Sold: c.sold}
 		s.Days = []view.Group{{Name: "2027-03-01", Sold: 6, Refunded: 5}, {Name: "2027-03-07", Sold: 2}, {Name: c.lastDay, Sold: 4}}
 		chart := salesCharts(&s)[0]
-		if got := fmt.Sprintf("%s; %d; %s", chart.Title, len(chart.Bars), chart.Bars[0].Text); got != c.want {
+		if got := fmt.Sprintf("%s; %d; %s: %d", chart.Title, len(chart.Bars), chart.Bars[0].Time, chart.Bars[0].Value); got != c.want {
 			t.Errorf("%v in steps of %d ms: got %q, want %q", c.sold, c.stepMs, got, c.want)
 		}
 	}

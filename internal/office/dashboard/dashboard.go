@@ -104,8 +104,9 @@ func (d *Dashboard) routes() []route {
 		{"POST /signin/code", nil, d.checkCode},
 		{"GET /signin/{link}", nil, d.checkLink},
 		{"POST /signout", nil, d.signOut}, // also for a person who has no role
-		{"GET /{$}", allStaff, d.weekPage},
+		{"GET /{$}", allStaff, d.homePage},
 		{"GET /events", allStaff, d.eventsPage},
+		{"GET /components", allStaff, d.componentsPage},
 
 		{"GET /setup/{link}", nil, d.setupPage},
 		{"POST /setup/{link}", nil, d.setUp},

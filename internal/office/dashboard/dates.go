@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/process/parallel"
@@ -28,8 +27,8 @@ func (req *request) loadDates() error {
 	return err
 }
 
-// CountOfDates returns a text such as "26 dates and 1 season".
-func (*request) CountOfDates(all []*request) string {
+// CountOfDates returns a text such as "26 dates · 1 season".
+func (req *request) CountOfDates(all []*request) string {
 	var dates, seasons int64
 	for _, date := range all {
 		if date.Event.Spec.IsSeason() {
@@ -38,13 +37,13 @@ func (*request) CountOfDates(all []*request) string {
 			dates++
 		}
 	}
-	switch l := locale.English; {
+	switch l := req.Locale(); {
 	case seasons == 0:
 		return l.Plural(dates, "date", "dates")
 	case dates == 0:
 		return l.Plural(seasons, "season", "seasons")
 	default:
-		return l.Plural(dates, "date", "dates") + " and " + l.Plural(seasons, "season", "seasons")
+		return l.Plural(dates, "date", "dates") + " · " + l.Plural(seasons, "season", "seasons")
 	}
 }
 
@@ -57,7 +56,10 @@ func (req *request) DraftDates() []*request {
 }
 
 // showSeats are the sums of the dates that are not cancelled. Each includes the seats of its season tickets.
-type showSeats struct{ Sold, OnHold, Available int }
+type showSeats struct{ Sold, Held, OnHold, Available int }
+
+// All returns the sum of all four.
+func (s showSeats) All() int { return s.Sold + s.Held + s.OnHold + s.Available }
 
 // SeatsOfShow adds up req.Dates.
 func (req *request) SeatsOfShow() (sum showSeats) {
@@ -65,6 +67,7 @@ func (req *request) SeatsOfShow() (sum showSeats) {
 		if e := date.Event; e.Spec.Status != eventspec.StatusCancelled && !e.Spec.IsSeason() {
 			onHold := e.OnHold(time.Now().UnixMilli())
 			sum.Sold += e.Total.Sold
+			sum.Held += e.Total.Held
 			sum.OnHold += onHold
 			sum.Available += e.Available.Total.Tickets - onHold
 		}

@@ -1,6 +1,6 @@
 package dashboard
 
-// This file has the list of events, and the rows that it shares with the first page (week.go).
+// This file has the list of events.
 
 import (
 	"cmp"

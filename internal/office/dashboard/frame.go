@@ -63,7 +63,7 @@ func (req *request) newFrame() *frame {
 	if isBelow(path, "/new") {
 		path = "/events/new"
 	}
-	f.addTrail(markCurrent(path, f.Start, f.Organization), path)
+	f.addTrail(req, markCurrent(path, f.Start, f.Organization), path)
 	switch {
 	case req.InSettings:
 		f.addOrganizations(req, req.Owned())
@@ -93,7 +93,7 @@ func (f *frame) addEvent(req *request) {
 	// Each date has its own allocated seats, and each season its own renewal.
 	f.NamesDate = !f.IsOfShow || page == editPath+"/"+eventform.Allocations.Path || isBelow(page, renewalPath)
 
-	f.Breadcrumbs = []frameLink{{Text: "Events", URL: Path + "/events"}}
+	f.Breadcrumbs = []frameLink{{Text: req.translate("Events"), URL: Path + "/events"}}
 	f.Subject = cmp.Or(spec.ShowTitle(), spec.ShowName())
 	if req.IsShow() {
 		f.Breadcrumbs = append(f.Breadcrumbs, frameLink{Text: f.Subject, URL: req.ShowHome()})
@@ -102,7 +102,7 @@ func (f *frame) addEvent(req *request) {
 		f.Subject = eventinfo.Title(spec)
 		f.Breadcrumbs = append(f.Breadcrumbs, frameLink{Text: cmp.Or(f.DateText, f.Subject), URL: req.firstDatePage()})
 	}
-	f.addTrail(trail, req.eventPath()+page)
+	f.addTrail(req, trail, req.eventPath()+page)
 	if page == "" || page == datesPath { // the first page of a date or a show has its title
 		f.Heading = f.Subject
 		f.Subject = ""
@@ -159,14 +159,14 @@ func markCurrent(path string, menus ...[]menuItem) (trail []*menuItem) {
 }
 
 // addTrail names the page after the last item, and makes breadcrumbs of the items above path.
-func (f *frame) addTrail(trail []*menuItem, path string) {
+func (f *frame) addTrail(req *request, trail []*menuItem, path string) {
 	for i, item := range trail {
-		f.PageName = item.Text
-		f.Heading = item.Text
+		f.PageName = req.translate(item.Text)
+		f.Heading = f.PageName
 		isAbove := i < len(trail)-1 || item.path != path
 		isListed := slices.ContainsFunc(f.Breadcrumbs, func(link frameLink) bool { return link.URL == item.URL() })
 		if isAbove && !isListed {
-			f.Breadcrumbs = append(f.Breadcrumbs, frameLink{Text: item.Text, URL: item.URL()})
+			f.Breadcrumbs = append(f.Breadcrumbs, frameLink{Text: f.PageName, URL: item.URL()})
 		}
 	}
 }
@@ -196,15 +196,23 @@ func (req *request) shortDate(date *holdfast.EventSummary) string {
 	case date.IsSeason && date.ShowTitle != "":
 		return date.Title
 	case date.IsSeason:
-		return "Season"
+		return req.translate("Season")
 	case date.StartsMs == 0:
 		return cmp.Or(date.Title, date.Name)
 	}
-	start := eventinfo.ShortStart(timezone.In(date.StartsMs, date.TimeZone), date.DayOnly, "Mon 2 Jan 2006")
+	start := req.translate(eventinfo.ShortStart(timezone.In(date.StartsMs, date.TimeZone), date.DayOnly, "Mon 2 Jan 2006"))
 	if date.ShowTitle != "" {
 		return date.Title + " · " + start
 	}
 	return start
+}
+
+// ListedAs tells an event from all others of its organization.
+func (req *request) ListedAs(event holdfast.EventSummary) string {
+	if event.StartsMs == 0 && !event.IsSeason {
+		return cmp.Or(event.Title, event.Name)
+	}
+	return cmp.Or(event.ShowTitle, event.Title, event.Name) + " · " + req.shortDate(&event)
 }
 
 func (f *frame) addOrganizations(req *request, names []string) {
@@ -213,6 +221,7 @@ func (f *frame) addOrganizations(req *request, names []string) {
 	}
 	for _, name := range names {
 		address := Path + req.URL.Path + "?" + url.Values{"organization": {name}}.Encode()
-		f.Organizations = append(f.Organizations, frameLink{Text: name, URL: address, IsCurrent: name == req.User.Organization})
+		link := frameLink{Text: req.OrganizationTitle(name), URL: address, IsCurrent: name == req.User.Organization}
+		f.Organizations = append(f.Organizations, link)
 	}
 }

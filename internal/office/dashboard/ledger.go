@@ -14,6 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/process/parallel"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
@@ -21,7 +23,8 @@ import (
 
 type ledgerView struct {
 	Year, Show, Organization string
-	Shows, Organizations     []string
+	Shows                    []settingsOption
+	Organizations            []string
 	Months                   []ledgerMonth // those with documents, the latest first
 	Summaries                []ledgerSummary
 }
@@ -77,10 +80,17 @@ func (req *request) LedgerRow(by string, t view.LedgerTotal, withRate bool) ledg
 	return row
 }
 
-// Download returns the URL of a file, such as totals.csv, for a month or a year.
-func (v ledgerView) Download(file, period string) string {
-	return Path + "/ledger/" + file + "?" +
-		url.Values{"period": {period}, "show": {v.Show}, "organization": {v.Organization}}.Encode()
+// ledgerDownloads is the query for the files of a period.
+type ledgerDownloads url.Values
+
+// Downloads returns the files of a month or a year.
+func (v ledgerView) Downloads(period string) ledgerDownloads {
+	return ledgerDownloads{"period": {period}, "show": {v.Show}, "organization": {v.Organization}}
+}
+
+// URL returns the address of a file, such as totals.csv.
+func (query ledgerDownloads) URL(file string) string {
+	return Path + "/ledger/" + file + "?" + url.Values(query).Encode()
 }
 
 // LedgerOrganizations returns the organizations whose ledger the signed-in person may read.
@@ -100,15 +110,23 @@ func (d *Dashboard) ledgerPage(req *request) error {
 		Organization:  cmp.Or(req.FormValue("organization"), req.User.Organization),
 		Organizations: req.LedgerOrganizations(),
 	}
-	ledger, err := organizer.GetLedger.Call(req.Context(), req.callerFor(page.Organization),
-		organizer.LedgerRequest{Period: page.Year, Show: page.Show})
+	caller := req.callerFor(page.Organization)
+	var ledger organizer.Ledger
+	var events []holdfast.EventSummary
+	err := parallel.Do(func() (err error) {
+		ledger, err = organizer.GetLedger.Call(req.Context(), caller, organizer.LedgerRequest{Period: page.Year, Show: page.Show})
+		return err
+	}, func() error { // without the list, a show has its name for a title
+		events, _ = pagedata.Summaries.Call(req.Context(), caller, holdfast.EventFilter{Show: page.Show, NewestFirst: true})
+		return nil
+	})
 	if err != nil {
 		return err
 	}
-	page.Shows = ledger.Shows
 	if page.Show != "" {
-		page.Shows = []string{page.Show}
+		ledger.Shows = []string{page.Show}
 	}
+	page.Shows = showOptions(ledger.Shows, page.Show, events)
 	for _, m := range slices.Backward(ledger.Months) {
 		first, _ := time.Parse(holdfast.MonthLayout, m.Month)
 		if len(m.Totals) > 0 {
@@ -122,6 +140,27 @@ func (d *Dashboard) ledgerPage(req *request) error {
 	}
 	page.Summaries = summarize(page.Months)
 	return req.render("ledger", page)
+}
+
+// showOptions calls shows by their titles. If two have the same title, their names tell them apart.
+func showOptions(shows []string, chosen string, events []holdfast.EventSummary) (options []settingsOption) {
+	titles := map[string]string{}
+	for _, event := range events {
+		titles[strings.ToLower(event.Show)] = cmp.Or(event.ShowTitle, event.Title)
+	}
+	uses := map[string]int{}
+	for _, show := range shows {
+		title := cmp.Or(titles[strings.ToLower(show)], show)
+		uses[title]++
+		options = append(options, settingsOption{show, title, show == chosen})
+	}
+	for i, option := range options {
+		if uses[option.Text] > 1 {
+			options[i].Text += " (" + option.Value + ")"
+		}
+	}
+	slices.SortFunc(options, func(a, b settingsOption) int { return cmp.Compare(a.Text, b.Text) })
+	return options
 }
 
 func summarize(months []ledgerMonth) (all []ledgerSummary) {

@@ -38,6 +38,22 @@ func (req *request) Owned() (names []string) {
 	return names
 }
 
+// OrganizationTitle returns what buyers call an organization, or else its name in URLs.
+func (req *request) OrganizationTitle(name string) string {
+	if b, err := req.d.Brands.Of(req.Context(), name); err == nil && b != nil && b.Profile.Name != "" {
+		return b.Profile.Name
+	}
+	return name
+}
+
+// OrganizationOptions returns the options of a field that chooses among organizations.
+func (req *request) OrganizationOptions(names []string, chosen string) (options []settingsOption) {
+	for _, name := range names {
+		options = append(options, settingsOption{name, req.OrganizationTitle(name), name == chosen})
+	}
+	return options
+}
+
 // Settings returns the URL of a page of the organization's settings. query has names and values.
 func (req *request) Settings(path string, query ...string) string {
 	values := url.Values{"organization": {req.User.Organization}}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
@@ -170,7 +171,7 @@ type translationsPage struct {
 	Language  *locale.Locale
 	Languages []*locale.Locale
 	Event     string
-	Events    []organizer.EventSummary
+	Events    []holdfast.EventSummary
 	Items     []organizer.Translation // Text is the saved one; each has the input of the same index
 }
 

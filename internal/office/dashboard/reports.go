@@ -3,12 +3,14 @@ package dashboard
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
@@ -35,6 +37,27 @@ func (d *Dashboard) reportsPage(req *request) error {
 	}
 	return req.render("reports", page)
 }
+
+// Day writes a day such as 2027-03-12 for the reader. It returns any other text as it is.
+func (req *request) Day(name string) string {
+	day, err := time.Parse(time.DateOnly, name)
+	if err != nil {
+		return name
+	}
+	return req.translate(day.Format("Mon 2 Jan 2006"))
+}
+
+// Month is Day for a month such as 2027-03.
+func (req *request) Month(name string) string {
+	month, err := time.Parse(holdfast.MonthLayout, name)
+	if err != nil {
+		return name
+	}
+	return req.translate(month.Format("January 2006"))
+}
+
+// CurrencyCode returns a code as people write it, such as EUR.
+func (*request) CurrencyCode(currency any) string { return strings.ToUpper(fmt.Sprint(currency)) }
 
 func (d *Dashboard) download(req *request) error {
 	kind, format, _ := strings.Cut(req.PathValue("file"), ".")

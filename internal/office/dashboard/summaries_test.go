@@ -34,7 +34,7 @@ func TestTheWeekListsItsBestShowsAndAddsUpTheOthers(t *testing.T) {
 	var totals []view.DayTotal
 	for shows := 1; shows <= weekShowsMax+2; shows++ {
 		totals = append(totals, view.DayTotal{Day: "2027-03-08", Show: fmt.Sprint(shows), GrossMinor: int64(shows)})
-		week := addUpWeek(view.DayTotal{}, totals, today)
+		week := addUpSales(view.DayTotal{}, totals, today)
 		if want := min(shows, weekShowsMax); len(week.Shows) != want || week.OtherShows != shows-want {
 			t.Errorf("%d shows are listed and %d are not, want %d of %d listed", len(week.Shows), week.OtherShows, want, shows)
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
@@ -119,15 +121,14 @@ func (d *Dashboard) changeWebhooks(req *request, page *webhooksPage) (notice, er
 }
 
 // newestEvents returns a page of the newest events of req.User's organization. It adds the named one if that is older.
-func (req *request) newestEvents(name string) ([]organizer.EventSummary, error) {
-	newest, err := organizer.ListEvents.Call(req.Context(), req.caller(),
-		organizer.EventsRequest{NewestFirst: true, Limit: listLimit})
-	isNamed := func(e organizer.EventSummary) bool { return e.Name == name }
-	if err != nil || name == "" || slices.ContainsFunc(newest.Items, isNamed) {
-		return newest.Items, err
+func (req *request) newestEvents(name string) ([]holdfast.EventSummary, error) {
+	newest, err := pagedata.Summaries.Call(req.Context(), req.caller(), holdfast.EventFilter{NewestFirst: true, Limit: listLimit})
+	isNamed := func(e holdfast.EventSummary) bool { return e.Name == name }
+	if err != nil || name == "" || slices.ContainsFunc(newest, isNamed) {
+		return newest, err
 	}
-	named, err := organizer.ListEvents.Call(req.Context(), req.caller(), organizer.EventsRequest{Name: name})
-	return append(newest.Items, named.Items...), err
+	named, err := pagedata.Summaries.Call(req.Context(), req.caller(), holdfast.EventFilter{Names: []string{name}})
+	return append(newest, named...), err
 }
 
 // deliveryResult says in a sentence, without its full stop, how the last try ended.

@@ -22,6 +22,10 @@ func init() {
 		}
 		return list, err
 	})
+	handle(pagedata.Summaries, func(c *Call, in *holdfast.EventFilter) ([]holdfast.EventSummary, error) {
+		page, err := c.eventPage(*in)
+		return slices.DeleteFunc(page.Events, c.hidesSummary), err
+	})
 	handle(pagedata.DateSummaries, func(c *Call, in *holdfast.EventFilter) ([]holdfast.EventSummary, error) {
 		page, err := c.eventPage(holdfast.EventFilter{Show: in.Show})
 		slices.SortStableFunc(page.Events, func(a, b holdfast.EventSummary) int { return cmp.Compare(a.StartsMs, b.StartsMs) })

@@ -26,6 +26,9 @@ var (
 	// DateSummaries lists the dates of a show by their start, without reading them. Every page of a date needs it, so it does not
 	// count against the rate limit.
 	DateSummaries = unlimited(define[holdfast.EventFilter, []holdfast.EventSummary]("dateSummaries", organizer.AllStaff))
+	// Summaries reads a page of the organization's list of events, without reading the events. It only prepares or labels
+	// other reads, which count against the rate limit in its place.
+	Summaries = unlimited(define[holdfast.EventFilter, []holdfast.EventSummary]("summaries", organizer.AllStaff))
 	// NewestEvents lists the organization's latest events, the newest first.
 	NewestEvents = define[organizer.None, []holdfast.EventSummary]("newestEvents", organizer.Owners)
 	// Events reads a page of the organization's events, with the figures of those that are in memory.

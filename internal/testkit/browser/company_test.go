@@ -30,11 +30,11 @@ func TestAnOrganizersWeek(t *testing.T) {
 	o.screen = phone
 	o.screen.mobile = false
 	o.emulate()
-	o.until("a title has room on a phone", `document.querySelector(".dates .what").offsetWidth > 100`)
+	o.until("a title has room on a phone", `document.querySelector(".show-card h3").offsetWidth > 100`)
 	o.screen = desktop
 	o.emulate()
 
-	o.press(`.tonight a[href$="/write"]`, "Email ticket holders for")
+	o.press(`.tonight a[href$="/write"]`, "New email")
 	o.fill("subject", "Tonight we start at 20:00", "text", "The ferry is late, and so are we.\nThe bar is open.")
 	o.press("#write button", "Not sent yet")
 	o.look("week-email")
@@ -44,12 +44,12 @@ func TestAnOrganizersWeek(t *testing.T) {
 	o.look("week-copy")
 	o.fill("weeks", "3")
 	o.press("#repeat button", "Dates added: 3")
-	o.press(`#menu a[href="/dashboard/events"]`, "4 dates")
+	o.press(`#menu a[href="/dashboard/events"]`, "All dates")
 	o.look("week-events")
 
 	o.fill("search", "winter tale")
-	o.press("[role=search] button", "No upcoming event was found")
-	o.press(`.note a[href*="list=past"]`, "Finished")
+	o.press("main [role=search] button", "No upcoming event was found")
+	o.press(`.empty a[href*="list=past"]`, "Finished")
 	o.press(".dates a.title", "Tickets sold")
 	o.open("/dashboard/events/" + s.Offloaded.Name + "/edit/copy")
 	o.fill("starts", time.Now().AddDate(0, 2, 0).Format(time.DateOnly)+"T19:00")

@@ -136,7 +136,7 @@ func (f *farSite) checkPages() {
 
 // slowerPages has the pages that can need more than three round trips, because each read names what the next one asks for.
 var slowerPages = map[string]int{
-	"/dashboard/":                    5, // session, list, events, sales by day, titles of past shows
+	"/dashboard/":                    4, // session, list, the chosen dates on it, their events
 	"/dashboard/bank/refunds":        4, // session, events and files, shards, events with refunds due
 	"/dashboard/orders":              4, // session, events with orders, their latest orders, keys
 	"/dashboard/events/*/review":     4, // session, groups, their members' ciphertexts, keys

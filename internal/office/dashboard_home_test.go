@@ -47,7 +47,7 @@ func (s *site) setClocks(to time.Time) {
 func TestTheFirstPageHasTonightTheComingDatesAndTheWeeksSales(t *testing.T) {
 	s := newSite(t)
 	s.setClocks(s.berlin(1, 12))
-	s.addEvent("yesterday", "Last Night", s.berlin(7, 20)) // has no end, so it is not over for 24 hours
+	s.addEvent("yesterday", "Old Evening", s.berlin(7, 20)) // has no end, so it is not over for 24 hours
 	s.addEvent("club", "After Midnight", s.berlin(9, 1))
 	s.addEvent("tomorrow", "Next Evening", s.berlin(9, 20))
 	s.event = s.addEvent("today", "Big Evening", s.berlin(8, 20))
@@ -61,15 +61,16 @@ func TestTheFirstPageHasTonightTheComingDatesAndTheWeeksSales(t *testing.T) {
 		holdfast.RoleViewer:    "door",
 		holdfast.RoleCheckIn:   "scanner door",
 	} {
-		p := s.as(role).get("/dashboard/").want(200, "<b>0</b> of 3").lacks("Last Night")
-		if has := strings.Contains(p.text, "<b>3</b> · 17 available"); has == (role == holdfast.RoleCheckIn) {
+		p := s.as(role).get("/dashboard/").want(200, "<b>0</b> of 3")
+		if has := strings.Contains(p.text, "<b>3</b> of 20"); has == (role == holdfast.RoleCheckIn) {
 			t.Errorf("%s has the sales figures: %t", role, has)
 		}
-		tonight, coming, _ := strings.Cut(p.text, "Upcoming dates")
+		tonight, coming, _ := strings.Cut(p.text, "Upcoming shows")
 		if !strings.Contains(tonight, "Big Evening") || !strings.Contains(tonight, "After Midnight") ||
 			!strings.Contains(coming, "Next Evening") || !strings.Contains(coming, "Winter Gala") {
 			t.Errorf("%s: the dates are in the wrong parts of\n%s", role, p.text)
 		}
+		p.matches(`(?s)<h2>Last night</h2>.*?class="title"[^>]*>([^<]+)`, "Old Evening")
 		for button := range strings.FieldsSeq("sell scanner orders door write") {
 			if has := strings.Contains(p.text, "/club/"+button+`"`); has != strings.Contains(buttons, button) {
 				t.Errorf("%s has the button %s: %t", role, button, has)
@@ -78,9 +79,42 @@ func TestTheFirstPageHasTonightTheComingDatesAndTheWeeksSales(t *testing.T) {
 		if role == holdfast.RoleCheckIn {
 			p.lacks("€", "Sales")
 		} else {
-			p.want(200, "<b>€50.00</b>", "€25.00 in the previous 7 days")
+			p.matches(`<dt>(?:Today|Yesterday|Last 7 days|Previous 7 days)</dt><dd><b>([^<]+)`, "€50.00 | €0.00 | €50.00 | €25.00")
+			p.matches(`<title>\w+ \d+ \w+: (€[1-9][^<]+)`, "€25.00 | €50.00")
 		}
 	}
+}
+
+func TestTheFirstPageHasLastNightsFigures(t *testing.T) {
+	s := newSite(t)
+	s.setClocks(s.berlin(1, 12))
+	s.addEvent("earlier", "Two Nights Ago", s.berlin(1, 20))
+	s.event = s.addEvent("play", "Evening Play", s.berlin(2, 20))
+	s.sell(0, 1, 2)
+	const figures = `<dt>(?:Sold|Checked in|Revenue)</dt><dd><b>([^<]+)`
+	const lastNight = `(?s)<section class="card last-night">(.*)Check-in</a>`
+	// An event without an end is among the coming ones in the morning, and among the past ones from the evening.
+	for _, now := range []time.Time{s.berlin(3, 8), s.berlin(3, 23)} {
+		s.setClocks(now)
+		p := s.as(holdfast.RoleViewer).get("/dashboard/").part(lastNight).want(200, "Last night", "Evening Play").lacks("Two Nights Ago")
+		p.matches(figures, "3 | 0 | €75.00")
+		s.as(holdfast.RoleCheckIn).get("/dashboard/").part(lastNight).matches(figures, "0")
+	}
+	s.setClocks(s.berlin(1, 8))
+	s.as(holdfast.RoleViewer).get("/dashboard/").want(200).lacks("Last night")
+}
+
+func TestALongRunHasOneCardAndLeavesRoomForOtherShows(t *testing.T) {
+	s := newSite(t, startsAt("2041-03-22 19:30"))
+	owner := s.as(holdfast.RoleOwner)
+	s.addEvent("later", "Later Play", time.Date(2042, 5, 1, 20, 0, 0, 0, time.UTC))
+	owner.form(gala+"/edit/details").attach("image", "a.png", pngOf(4, 3)).send().confirm()
+	owner.post(gala+"/edit/copy", "weeks", "20").want(200, "Dates added: 20")
+
+	p := owner.get("/dashboard/").want(200, "21 upcoming dates")
+	p.matches(`<h3><a class="title" href="([^<]+)`, gala+`/dates">Winter Gala | /dashboard/events/later">Later Play`)
+	p.matches(`<time [^>]+>\w+ (\d+ \w+)`, "22 Mar | 29 Mar | 1 May")
+	s.stranger().await(p.find(`<img class="poster" src="([^"]+)"`), "\xff\xd8") // a JPEG
 }
 
 // At any moment, the venues are on two or three different days, and the server can be on only one of them.
@@ -102,7 +136,7 @@ func TestTonightIsTheDayOfEachVenue(t *testing.T) {
 	end := s.berlin(6, 6)
 	for now := s.berlin(4, 0); now.Before(end); now = now.Add(3 * time.Hour) {
 		s.setClocks(now)
-		tonight, coming, _ := strings.Cut(s.as(holdfast.RoleViewer).get("/dashboard/").want(200).text, "Upcoming dates")
+		tonight, coming, _ := strings.Cut(s.as(holdfast.RoleViewer).get("/dashboard/").want(200).text, "Upcoming shows")
 		for i, zone := range zones {
 			local := timezone.In(now.UnixMilli(), zone)
 			today := local.Format(time.DateOnly)
@@ -142,7 +176,7 @@ func TestListsOfEventsReadOnlyWhatTheyShow(t *testing.T) {
 		return p
 	}
 
-	get("/dashboard/", 12).want(200, "New Play 54", "New Play 43", "Nothing is on tonight").lacks("New Play 42", "Old Play")
+	get("/dashboard/", 12).want(200, "New Play 54", "New Play 43").lacks("New Play 42", "Old Play", "Tonight")
 	first := get("/dashboard/events", 50).want(200, "New Play 54", "New Play 05").lacks("New Play 04", "Old Play")
 	if s.reads.Load() < 50 {
 		t.Fatal("the reads of the list were not counted")
@@ -253,7 +287,7 @@ func TestTheFirstPageHasTheWeeksSalesByShow(t *testing.T) {
 	s.setClocks(s.berlin(3, 12))
 
 	viewer := s.as(holdfast.RoleViewer)
-	viewer.get("/dashboard/").want(200, "<td>Total<td><td>3<td>€75.00").
+	viewer.get("/dashboard/").want(200, "<td>Total<td>3<td>€75.00").
 		matches(`<td class="show">(.*)`, "Closed Play<td>2<td>€50.00 | Winter Gala<td>1<td>€25.00")
 	sales := "/dashboard/api/sales?by_show=true&days=31&from=" + s.berlin(-20, 12).Format(time.DateOnly)
 	viewer.get(sales).want(200, `"past"`, `"gala"`).lacks(`"rival"`)
