@@ -257,7 +257,7 @@ func (m *Machine) putRights(e *event, c *command.PutRights) holdfast.Outcome {
 // findSeatOfRight returns a numbered seat if it is available, in any allocation. For a standing place it returns one of its section:
 // a public one, or else one of an allocation.
 func (m *Machine) findSeatOfRight(e *event, wanted holdfast.SeatIndex) (_ holdfast.SeatIndex, found bool) {
-	request := seating.Request{Selections: []command.SeatSelection{selectSeat(wanted)}, AnyAllocation: true}
+	request := seating.Request{Selections: []command.SeatSelection{selectSeat(wanted)}, AnyAllocation: true, PartOfBox: true}
 	pools := 1
 	if section := e.units.Section(wanted); e.spec.Sections[section].General() {
 		request.Selections[0] = command.SeatSelection{Kind: command.SelectGeneral, Section: section, Count: 1}

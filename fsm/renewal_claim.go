@@ -37,6 +37,9 @@ func (m *Machine) claimRights(c *command.ClaimRights) holdfast.Outcome {
 	if outcome != holdfast.OK {
 		return outcome
 	}
+	if path == pathFirstRight && e.splitsOwnBox(positions) {
+		return holdfast.BoxIsWhole
+	}
 	buyer := m.findBuyer(e, p.buyer)
 	if own := m.replaceableClaimOf(e, buyer); own != 0 {
 		p.rules &^= ruleOneHold
@@ -119,6 +122,34 @@ func (m *Machine) findOpenRights(e *event, tickets []holdfast.TicketID) (positio
 	return positions, claims, outcome
 }
 
+// splitsOwnBox reports whether the rights at some positions have a part of their holder's open rights in a box. Holders who share
+// a box each answer for their own seats.
+func (e *event) splitsOwnBox(positions []uint32) bool {
+	r := e.renewal
+	var checked []uint32
+	for _, position := range positions {
+		seat := r.rights.At(position).Seat
+		if !e.units.IsInBox(seat) || slices.Contains(checked, position) {
+			continue
+		}
+		first := position
+		for first > 0 && r.rights.At(first).SameHolder {
+			first--
+		}
+		for other := first; other == first || other < r.count() && r.rights.At(other).SameHolder; other++ {
+			right := r.rights.At(other)
+			if right.Answer != rightUnanswered || !right.KeepsSeat || e.units.Section(right.Seat) != e.units.Section(seat) {
+				continue
+			}
+			if !slices.Contains(positions, other) {
+				return true
+			}
+			checked = append(checked, other)
+		}
+	}
+	return false
+}
+
 // isFixed reports whether money may be on its way for an unsold hold.
 func (s *state) isFixed(slot holdSlot) bool {
 	h := s.holds.At(slot)
@@ -190,6 +221,9 @@ func (m *Machine) declineRights(e *event, c *command.DeclineRights) holdfast.Out
 	positions, claims, outcome := m.findOpenRights(e, tickets)
 	if outcome != holdfast.OK {
 		return outcome
+	}
+	if e.splitsOwnBox(positions) {
+		return holdfast.BoxIsWhole
 	}
 	for _, slot := range claims {
 		m.endHold(slot, holdfast.HoldReleased)

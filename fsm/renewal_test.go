@@ -245,6 +245,21 @@ func TestARenewalMigratesAndEndsWithItsEvent(t *testing.T) {
 	equal(t, "state", to.m.event(theEvent).renewal.State, holdfast.RenewalEnded)
 }
 
+func TestABoxIsRenewedWhole(t *testing.T) {
+	s := newTarget(t, true, func(spec *eventspec.Spec) {
+		spec.Sections[0].Whole = true
+		spec.Sections[0].Rows = []eventspec.Row{{Label: "A", First: 1, Seats: 4}}
+	})
+	s.renew(rightsTo(2, 3), rightsTo(1, 0, 5, 1, 2))
+	equal(t, "rights", s.rights(), "open open open open open")
+	s.must(holdfast.BoxIsWhole, claimOf(1, 2, 3, 4))
+	s.must(holdfast.BoxIsWhole, claimOf(1, 1, 3))
+	s.must(holdfast.BoxIsWhole, &command.DeclineRights{Tickets: oldTickets(1, 4)})
+	s.payFor(1, s.must(holdfast.OK, claimOf(1, 1, 3, 4)))
+	s.payFor(2, s.must(holdfast.OK, claimOf(2, 1)))
+	equal(t, "rights", s.rights(), "claimed claimed open claimed claimed")
+}
+
 func TestAFirstRightInASeasonKeepsItsSeatInAllGames(t *testing.T) {
 	c := newClub(t)
 	c.buy(gameNo(1), wantSeats(9, 2))

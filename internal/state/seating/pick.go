@@ -36,6 +36,7 @@ type Request struct {
 	AvoidOrphans  bool                     // best available prefers seats that leave no orphan, even without NoOrphans
 	CurrentUnits  []holdfast.SeatIndex     // for a swap, the hold's current units; they may be picked again
 	AnyAllocation bool                     // specific seats may be in any allocation
+	PartOfBox     bool                     // it may have some seats of a box without the others
 	EndedTiers    holdfast.TierSet         // none of their units may be added: see eventspec.Spec.EndedTiers
 	// Replaced has sold units that end when the hold is sold. Their places on a festival's days count as available.
 	Replaced  []holdfast.SeatIndex
@@ -80,7 +81,7 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 			outcome = p.pickByQuantity(inv, req, sel)
 		}
 	}
-	if outcome == holdfast.OK && inv.geometry.boxes != nil && inv.splitsBox(p.Units) {
+	if outcome == holdfast.OK && inv.geometry.boxes != nil && !req.PartOfBox && inv.splitsBox(p.Units) {
 		outcome = holdfast.BoxIsWhole
 	}
 	if outcome == holdfast.OK && leavesOrphan {
