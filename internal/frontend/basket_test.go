@@ -72,6 +72,7 @@ func TestABuyerPaysForTwoDatesAtOnce(t *testing.T) {
 	s.Dashboard(sold.Order).WantText("€72.00")
 	first := s.Order(sold.Order)
 	s.WantReconciled(first.Event)
+	s.WantReconciled(holdfast.EventRef{ID: first.Links[0].Event})
 
 	webtest.StaffCall(s, organizer.CancelEvent, organizer.Cancellation{EventAction: organizer.EventAction{Event: "second"}, Confirm: true})
 	emails, _ = s.Settle()

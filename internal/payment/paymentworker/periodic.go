@@ -81,7 +81,7 @@ func (w *Worker) reconcilePeriodically(ctx context.Context) {
 		w.stats.setReconciled(w, result)
 		w.stats.LastReconciledUnixMs.Store(time.Now().UnixMilli())
 		if result.differences > 0 {
-			w.log.Error("payments differ between the provider and the shards: run holdfast payments reconcile",
+			w.log.Error("payments differ between the provider and the shards: run holdfast payments reconcile EVENT",
 				"differences", result.differences)
 		}
 	}

@@ -168,12 +168,19 @@ func (w *Worker) readShardRecords(ctx context.Context, event holdfast.EventRef) 
 		if err != nil {
 			return nil, err
 		}
-		if o.SaleKind == holdfast.SoldByPayment && !hasOrder[o.ID.Hold()] &&
-			(o.State == holdfast.OrderPaid || o.State == holdfast.OrderCapturing) {
+		isPaid := o.State == holdfast.OrderPaid || o.State == holdfast.OrderCapturing
+		if isPaid && hasOwnPayment(&o) && !hasOrder[o.ID.Hold()] {
 			records.ordersWithoutPayment = append(records.ordersWithoutPayment, o)
 		}
 	}
 	return records, nil
+}
+
+// hasOwnPayment reports whether the provider must have a payment for the order. That of a basket belongs to its first order.
+func hasOwnPayment(o *holdfast.Order) bool {
+	return o.SaleKind == holdfast.SoldByPayment && !slices.ContainsFunc(o.Links, func(link holdfast.OrderLink) bool {
+		return link.SoldTogether && link.Relation == holdfast.Origin
+	})
 }
 
 // listingStart returns the time from which to list the provider's payments. It moves the given time back if necessary,
