@@ -197,6 +197,19 @@ func (s *state) seasonRevenue(e *event, pause func()) (r view.SeasonRevenue) {
 	return r
 }
 
+// addDetachedGame adds the order that has the own ticket of a game.
+func (s *state) addDetachedGame(game *view.GameRevenue, order orderSlot) {
+	game.Detached++
+	o := s.orders.At(order)
+	details := s.detailsOf(o)
+	if s.ticketStatus(o, &details, 0) == holdfast.TicketValid {
+		game.OwnTickets++
+	}
+	if !details.endedTickets().has(0) {
+		game.OwnMinor += details.RemainingMinor
+	}
+}
+
 // addToSeasonRevenue adds an order that is paid. A refunded ticket still counts for the games that had begun, with what the
 // organizer has kept.
 func (s *state) addToSeasonRevenue(r *view.SeasonRevenue, order orderSlot, played holdfast.GameSet) {
@@ -219,7 +232,7 @@ func (s *state) addToSeasonRevenue(r *view.SeasonRevenue, order orderSlot, playe
 		shares := s.sharesOfTicket(order, index, t)
 		imported := e.season.split(s.seasonTicketNumber(order, index), t.Tier, s.externalOf(o, index).Import.PriceMinor, e.spec.Currency)
 		for g := range record.Detached.All() {
-			r.Games[g].Detached++
+			s.addDetachedGame(&r.Games[g], s.detachedOrder(order, index, s.events[e.season.links[g].game]))
 		}
 		for g := range games.All() {
 			share := shares[g]

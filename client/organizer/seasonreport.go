@@ -65,9 +65,9 @@ type GameReport struct {
 
 // GameFigures are those of a game, or the sum of several.
 type GameFigures struct {
-	Played        int `json:"played"` // how many of the games have begun; only they have no-shows
-	SeasonTickets int `json:"season_tickets"`
-	SingleTickets int `json:"single_tickets"` // with games of season tickets that were passed on
+	Played        int `json:"played"`         // how many of the games have begun; only they have no-shows
+	SeasonTickets int `json:"season_tickets"` // with those whose game was passed on
+	SingleTickets int `json:"single_tickets"`
 	Attendance    int `json:"attendance"`
 	NoShows       int `json:"no_shows"`
 	// TicketsMinor is what the tickets have cost, without add-ons, and with what imported ones have cost elsewhere.

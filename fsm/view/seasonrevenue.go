@@ -24,6 +24,10 @@ type GameRevenue struct {
 	Tickets, Detached int
 	// SharesMinor is the sum of the shares of Tickets. It contains TaxMinor.
 	SharesMinor, TaxMinor int64
+	// OwnTickets counts the valid tickets of those detached games, and OwnMinor has the shares that they still contain. The game's own
+	// Statement has both.
+	OwnTickets int   `cbor:",omitzero"`
+	OwnMinor   int64 `cbor:",omitzero"`
 	// ImportedMinor is the game's part of what imported ones among Tickets have cost elsewhere. No other amount contains it.
 	ImportedMinor int64
 }

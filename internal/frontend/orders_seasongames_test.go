@@ -235,6 +235,11 @@ func TestStaffChangeAGameForACaller(t *testing.T) {
 		t.Errorf("reseating a game leads to %q", to)
 	}
 	s.wantStates(s.link, "transfer_pending", "own_ticket", "refunded")
+	figures := webtest.StaffCall(s.FullShop, organizer.GetSeasonReport, organizer.SeasonReportRequest{EventRef: organizer.EventRef{Event: "season"}})
+	want := organizer.GameFigures{SeasonTickets: 2, TicketsMinor: 5000, AveragePriceMinor: 2500, SharesMinor: 5000, RevenueMinor: 5000, DeferredMinor: 5000}
+	if figures.Total != want {
+		t.Errorf("the board's report has %+v, want %+v", figures.Total, want)
+	}
 
 	for field, change := range map[string]organizer.GameChange{
 		"game":   {Game: "fourth", Action: "return"},

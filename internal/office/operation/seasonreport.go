@@ -229,10 +229,11 @@ func (c *Call) gameReport(
 			continue
 		}
 		share := games[season.Game]
-		part := organizer.GameFigures{SeasonTickets: share.Tickets, SharesMinor: share.SharesMinor, RevenueMinor: share.SharesMinor,
+		part := organizer.GameFigures{SeasonTickets: share.Tickets + share.OwnTickets, SingleTickets: -share.OwnTickets,
+			SharesMinor: share.SharesMinor + share.OwnMinor, RevenueMinor: share.SharesMinor,
 			TicketsMinor: share.SharesMinor + share.ImportedMinor, ImportedMinor: share.ImportedMinor}
 		if !share.IsEarned {
-			part.DeferredMinor = share.SharesMinor
+			part.DeferredMinor = part.SharesMinor
 		}
 		addFigures(&line.GameFigures, part)
 	}
