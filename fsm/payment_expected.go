@@ -233,6 +233,7 @@ func (m *Machine) settleExpected(e *event, x *expectedPayment, o *orderRecord, d
 func (m *Machine) expectedView(c *query.Call, e *event, x *expectedPayment) holdfast.PaymentLink {
 	v := holdfast.PaymentLink{Hold: x.Hold, Changes: x.Changes, State: x.State, Amount: e.money(x.Quote.TotalMinor),
 		Cashier: e.cashier(x.Cashier), SentAt: holdfast.WallTime(x.SentMs), Emails: int(x.Emails)}
+	v.IsWish = e.renewal != nil && x.Hold == holdfast.HoldID(wishExchangeID(e.id, x.Changes))
 	if !x.isLink() {
 		v.Transfer = m.bankTransferView(e, x)
 	}

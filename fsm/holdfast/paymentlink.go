@@ -26,6 +26,7 @@ type PaymentLink struct {
 	// Remaining is how long the seats stay held, on the hold clock.
 	Remaining time.Duration `cbor:",omitzero"`
 	Emails    int           // how often it was emailed
+	IsWish    bool          `cbor:",omitzero"` // its seats were won in the ballot of a renewal
 	// Transfer is set if the buyer has chosen a bank transfer at the checkout, and nil for a link that staff have sent.
 	Transfer *BankTransfer `cbor:",omitempty"`
 }

@@ -285,7 +285,8 @@ func TestSeasonTicketHoldersRenewAndWinABetterPlace(t *testing.T) {
 	webtest.Until(t, "the winner has a payment link", func() bool {
 		emails, _ := s.Settle()
 		return slices.ContainsFunc(emails, func(e webtest.SentEmail) bool {
-			return e.Reason == holdfast.NotificationPaymentLink && strings.Contains(e.Message.Text, "€86.00")
+			return e.Reason == holdfast.NotificationPaymentLink && strings.Contains(e.Message.Text, "€86.00") &&
+				strings.Contains(e.Message.Text, "Your wish for a better place was drawn.")
 		})
 	})
 	var file bytes.Buffer

@@ -29,7 +29,7 @@ func forwardToCheckoutOf(p *server.PageRequest, date checkout.Date) error {
 // mayAddDate reports whether the show has a date that could join the basket of a hold. A turn buys one date of its waiting room.
 func mayAddDate(p *server.PageRequest, h holdfast.Hold) bool {
 	isOwnChoice := !hasLink(p.Request) && !h.ID.IsEmailedOffer() && !h.HasBankTransfer && !p.Event.Spec().Vouchers.Enabled
-	return isOwnChoice && len(p.View.Event.Dates) > max(len(p.Event.RoomDates()), len(h.Basket), 1)
+	return isOwnChoice && !p.Event.Spec().IsSeason() && len(p.View.Event.Dates) > max(len(p.Event.RoomDates()), len(h.Basket), 1)
 }
 
 // settingsOf returns the description of a date in the page's language.
