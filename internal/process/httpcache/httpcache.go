@@ -4,6 +4,7 @@ package httpcache
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"net/http"
@@ -122,6 +123,8 @@ const (
 // SpikeDetector detects that many visitors are requesting a page, so that it is worth serving them one cached copy. The
 // zero value is ready to use and safe for concurrent use.
 type SpikeDetector struct {
+	PerSecond int // the rate above which a spike begins; 0 means SpikeRequestsPerSecond
+
 	mu                       sync.Mutex
 	count                    int // requests since windowStart
 	windowStart, spikeEndsAt time.Time
@@ -136,9 +139,16 @@ func (d *SpikeDetector) Record(now time.Time) bool {
 		d.windowStart = now
 	}
 	d.count++
-	if d.count > SpikeRequestsPerSecond {
+	if d.count > cmp.Or(d.PerSecond, SpikeRequestsPerSecond) {
 		d.spikeEndsAt = now.Add(spikeDuration)
 	}
+	return now.Before(d.spikeEndsAt)
+}
+
+// IsActive reports whether a spike is active.
+func (d *SpikeDetector) IsActive(now time.Time) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	return now.Before(d.spikeEndsAt)
 }
 
@@ -146,10 +156,7 @@ func (d *SpikeDetector) Record(now time.Time) bool {
 // frontend sees no page requests and the spike would seem to be over. To prevent that, call Prolong for requests that
 // bypass the CDN, such as joining the queue.
 func (d *SpikeDetector) Prolong(now time.Time) {
-	d.mu.Lock()
-	active := now.Before(d.spikeEndsAt)
-	d.mu.Unlock()
-	if active {
+	if d.IsActive(now) {
 		d.Record(now)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
@@ -22,6 +23,8 @@ type Conn struct {
 	server   *http.Server
 	from     netip.Addr    // zero for a trusted proxy
 	usage    *NetworkUsage // counts it
+
+	isLean, isCounted atomic.Bool // see rush.go
 
 	// The listener's mutex guards the fields below.
 	handshake     Handshake
@@ -73,11 +76,18 @@ func withQueuedHandshakes(cfg *tls.Config) *tls.Config {
 			queued.NextProtos = append(queued.NextProtos, protocol)
 		}
 	}
+	lean := withoutHTTP2(queued)
 	queued.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		if err := hello.Conn.(*Conn).awaitHandshake(); err != nil || cfg.GetConfigForClient == nil {
+		c := hello.Conn.(*Conn)
+		switch err := c.awaitHandshake(); {
+		case err != nil:
 			return nil, err
+		case cfg.GetConfigForClient != nil:
+			return cfg.GetConfigForClient(hello)
+		case c.becomeLean(hello):
+			return lean, nil
 		}
-		return cfg.GetConfigForClient(hello)
+		return nil, nil
 	}
 	return queued
 }
@@ -160,6 +170,7 @@ func (c *Conn) Prove(class Class) {
 	case !isNew:
 	case class >= Buyer:
 		l.priorityAddresses.Add(c.from)
+		c.endLean()
 	default:
 		l.waiterAddresses.Add(c.from)
 	}

@@ -3,7 +3,7 @@
 //
 //	Gate            queues the work of visitors without a turn until a core is idle, and sheds what waits too long
 //	Probe           measures this process's scheduler latency, by which the Gate knows that a core is idle
-//	Listener        serves connections, and releases idle ones to make room for new ones
+//	Listener        serves connections, makes them lean in a rush, and releases idle ones to make room for new ones
 //	Buckets         limits the request rate of each key, such as a buyer
 //	NetworkBuckets  limits the request rate of each IP network
 //	NetworkUsage    keeps one IP network from using up a resource, such as connections

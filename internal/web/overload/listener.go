@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-db/holdfast/internal/process/httpcache"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
@@ -60,6 +61,8 @@ type Listener struct {
 	// A handshake comes before any credential, so it gets the class that its address has proved recently.
 	waiterAddresses, priorityAddresses *RecentSet[netip.Addr]
 	priorityHandshakes                 *NetworkBuckets
+
+	rush httpcache.SpikeDetector // counts the connections that reach a waiting room
 
 	refusing          atomic.Int64 // number of goroutines that are writing a refusal
 	refused, released atomic.Uint64
@@ -108,6 +111,7 @@ func NewListener(cfg ListenerConfig) *Listener {
 		priorityAddresses:  NewRecentSet[netip.Addr](provenAddressLife),
 		priorityHandshakes: NewNetworkBuckets(priorityHandshakesPerSecond, priorityHandshakesBurst),
 	}
+	l.rush.PerSecond = rushThreshold()
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	if cfg.TLS != nil {
 		l.tls = withQueuedHandshakes(cfg.TLS)

@@ -85,6 +85,8 @@ func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			conn.Prove(Buyer)
 		case "waiter":
 			conn.Prove(Waiter)
+		case "room":
+			conn.NoteWaitingRoom()
 		case "far":
 			conn.ExpectNextRequest(nextRequestMax + 1)
 		case "near":
@@ -98,6 +100,7 @@ func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprint(w, s.page)
 		}
 	}
+	w.Header().Set("Lean", fmt.Sprint(conn.IsLean()))
 	io.Copy(io.Discard, r.Body)
 }
 

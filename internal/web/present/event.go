@@ -24,7 +24,11 @@ import (
 
 // EventHead returns the title, date and venue of the page's event.
 func EventHead(p *server.PageRequest) page.EventHead {
-	return withGames(p, headOfTranslated(p, &p.View.Event.Spec), p.View.Event)
+	head := withGames(p, headOfTranslated(p, &p.View.Event.Spec), p.View.Event)
+	if p.IsLean {
+		head.Image = nil
+	}
+	return head
 }
 
 // ListedHead is EventHead for any event.

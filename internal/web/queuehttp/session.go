@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -84,6 +85,7 @@ func (s *Service) startSession(r *server.Request, entry *Entry, status queue.Sta
 	var refused *holdfast.Refusal
 	switch {
 	case err == nil:
+		r.Conn().Prove(overload.Buyer)
 		status.State = holdfast.QueueEntryAdmitted
 		status.Remaining = turn.Remaining
 		return status, nil

@@ -83,6 +83,7 @@ func (s *Service) expectNextPoll(r *server.Request) {
 	if err != nil {
 		return
 	}
+	r.Conn().NoteWaitingRoom()
 	v := r.Event.RoomSummary(s.cfg.Now())
 	document := r.Event.QueueDocument(&v, s.cfg.Now(), s.pollBudget(&v))
 	r.Conn().ExpectNextRequest(document.Outlook(token.Status(v.Queue, nil).Position).NextPoll)

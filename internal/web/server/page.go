@@ -29,12 +29,13 @@ type PageRequest struct {
 	Frame        page.Frame
 	Policy       page.PolicyOptions
 	IsFirstVisit bool // the browser sent no identifying cookie, so it has no hold
+	IsLean       bool // the page leaves out its event's image, because of a rush
 }
 
 // NewPage collects the state needed to render a page. It gives a new browser a cookie with a random secret, from
 // which the CSRF tokens of its forms are derived.
 func (r *Request) NewPage() *PageRequest {
-	p := &PageRequest{Request: r, Locale: r.Language()}
+	p := &PageRequest{Request: r, Locale: r.Language(), IsLean: r.Conn().IsLean()}
 	if r.Event != nil {
 		p.View = r.eventView()
 	}

@@ -38,7 +38,8 @@ func (r *Request) SharedEventPage(render func(*PageRequest, io.Writer) error) er
 func (r *Request) sharedPage(
 	subpath string, l *locale.Locale, control string, render func(*PageRequest, io.Writer) error,
 ) error {
-	shared, err := r.Event.Pages.Get(l.Tag+subpath, func(text *httpcache.Text) (policy string, err error) {
+	isLean := r.Conn().IsLean()
+	shared, err := r.Event.Pages.Get(leanVariant(isLean)+l.Tag+subpath, func(text *httpcache.Text) (policy string, err error) {
 		get := &http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + r.Event.Ref.Name + subpath}}
 		blank := &Request{Request: get.WithContext(r.Context()), server: r.server, Event: r.Event, Date: r.Date}
 		p := &PageRequest{
@@ -46,6 +47,7 @@ func (r *Request) sharedPage(
 			Locale:       l,
 			View:         r.eventView(),
 			IsFirstVisit: true,
+			IsLean:       isLean,
 			Frame: page.Frame{
 				Locale:    l,
 				Languages: blank.languages(),
@@ -79,7 +81,7 @@ func (p *PageRequest) RenderVariant(variant string, render func(io.Writer, page.
 	if p.Frame.Notice != nil || p.URL.RawQuery != "" {
 		return p.Render(http.StatusOK, func(w io.Writer) error { return render(w, p.Frame) })
 	}
-	key := p.Method + p.URL.EscapedPath() + " " + p.Locale.Tag + " " + variant + p.frameVariant()
+	key := leanVariant(p.IsLean) + p.Method + p.URL.EscapedPath() + " " + p.Locale.Tag + " " + variant + p.frameVariant()
 	text, err := p.Event.PersonalPages.Get(p.server.cfg.Now(), key, func() (httpcache.Text, error) {
 		var text httpcache.Text
 		frame := p.Frame
@@ -94,6 +96,13 @@ func (p *PageRequest) RenderVariant(variant string, render func(io.Writer, page.
 	text = text.Replace(CSRFPlaceholder, p.Frame.CSRF)
 	text = text.Replace(NoncePlaceholder, p.Frame.Nonce)
 	return p.send(http.StatusOK, text)
+}
+
+func leanVariant(isLean bool) string {
+	if isLean {
+		return "lean "
+	}
+	return ""
 }
 
 // frameVariant names what the frame adds to a page: its timer, or the inline files, which must match the policy.

@@ -54,8 +54,11 @@ func (s *Service) eventPage(r *server.Request) error {
 		p := r.NewPage()
 		return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.VoucherShop(w, present.VoucherShop(p)) })
 	}
-	if mayShareEventPage(r) && r.Event.ArrivalSpike.Record(s.cfg.Now()) {
-		return r.SharedEventPage(s.writeEvent)
+	if mayShareEventPage(r) {
+		r.Conn().NoteWaitingRoom()
+		if r.Event.ArrivalSpike.Record(s.cfg.Now()) {
+			return r.SharedEventPage(s.writeEvent)
+		}
 	}
 	p := r.NewPage()
 	v := s.personalEventView(p)
