@@ -3830,8 +3830,8 @@ components:
     GameFigures:
       properties:
         played: {type: integer, description: how many of the games have begun; only they have no-shows}
-        season_tickets: {type: integer}
-        single_tickets: {type: integer, description: with games of season tickets that were passed on}
+        season_tickets: {type: integer, description: with those whose game was passed on}
+        single_tickets: {type: integer}
         attendance: {type: integer}
         no_shows: {type: integer}
         tickets_minor: {type: integer, description: 'tickets_minor is what the tickets have cost, without add-ons, and with what imported ones have cost elsewhere.'}
@@ -3851,8 +3851,8 @@ components:
         price_class: {type: string}
         cancelled: {type: boolean}
         played: {type: integer, description: how many of the games have begun; only they have no-shows}
-        season_tickets: {type: integer}
-        single_tickets: {type: integer, description: with games of season tickets that were passed on}
+        season_tickets: {type: integer, description: with those whose game was passed on}
+        single_tickets: {type: integer}
         attendance: {type: integer}
         no_shows: {type: integer}
         tickets_minor: {type: integer, description: 'tickets_minor is what the tickets have cost, without add-ons, and with what imported ones have cost elsewhere.'}
