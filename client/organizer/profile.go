@@ -22,6 +22,7 @@ type Profile struct {
 	PrivacyURL     string `json:"privacy_url"`
 	TermsURL       string `json:"terms_url"`
 	LogoURL        string `json:"logo_url"`
+	Language       string `json:"language"` // of documents for buyers who chose none, and of statements; empty for the site's
 }
 
 // UpdateProfile changes the fields that the request has, and reports all their mistakes at once. It is safe to repeat.
@@ -48,6 +49,7 @@ type ProfileUpdate struct {
 	LegalNoticeURL *string `json:"legal_notice_url,omitempty" help:"the URL of the legal notice"`
 	PrivacyURL     *string `json:"privacy_url,omitempty" help:"the URL of the privacy policy"`
 	TermsURL       *string `json:"terms_url,omitempty" help:"the URL of the terms"`
+	Language       *string `json:"language,omitempty" help:"en or de: for buyers who chose no language, as at the box office, and for statements"`
 	// A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which emails do not show.
 	Logo       []byte `json:"logo,omitempty" help:"an image, which is trimmed and scaled; emails do not show SVG"`
 	RemoveLogo bool   `json:"remove_logo,omitempty" cli:"-"`

@@ -123,3 +123,16 @@ func TestALongTitleDoesNotStopAnEmail(t *testing.T) {
 	must(t, err)
 	must(t, newMailbox(t).Deliver(t.Context(), message))
 }
+
+func TestEmailsAreInTheBuyersLanguageOrElseTheOrganizations(t *testing.T) {
+	for chosen, want := range map[string]string{"": "Reihe A", "en": "row A"} {
+		buyer := anna
+		buyer.Language = chosen
+		s := newMailShop(t, buyer)
+		german := &command.PutProfile{Organization: "acme", Profile: organization.Profile{Language: "de"}}
+		must(t, conn.Of(s.client).SubmitToDirectory(t.Context(), german))
+		must(t, s.receipts.Send(t.Context(), s.cause))
+		plain, _ := parts(t, s.server.Emails()[0])
+		contains(t, plain, want)
+	}
+}

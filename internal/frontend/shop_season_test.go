@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
@@ -232,7 +233,7 @@ func TestTheSeasonReportShowsWhatImportedTicketsHaveCost(t *testing.T) {
 	webtest.StaffCall(s, organizer.ImportTickets, organizer.ImportRequest{EventRef: organizer.EventRef{Event: "third"},
 		Data: []byte("code,section,row,seat,price\nOLD-0002,Stand,A,2,50.00\n")})
 	figures := webtest.StaffCall(s, organizer.GetSeasonReport, season)
-	headings, rows := report.SeasonLines(&figures)
+	headings, rows := report.SeasonLines(&figures, locale.English)
 	got := strings.Join(slices.Concat(headings[7:], rows[2][7:], rows[3][7:]), "|")
 	if want := "Average price|Revenue|Deferred|Sold elsewhere|€45.00|€0.00|€0.00|€90.00|€32.50|€0.00|€0.00|€130.00"; got != want {
 		t.Errorf("the last game and the total are\n%s, want\n%s", got, want)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 )
 
@@ -29,7 +30,7 @@ func drawStatement(w io.Writer, s organizer.Statement) {
 			if !line.IsSubtotal {
 				line.Text = "  " + line.Text
 			}
-			row(line.Text, line.Texts(len(part.Columns)))
+			row(line.Text, line.Texts(len(part.Columns), locale.English))
 		}
 	}
 }

@@ -6,6 +6,7 @@
 package locale
 
 import (
+	"cmp"
 	"embed"
 	"strings"
 	"sync"
@@ -31,7 +32,9 @@ type Locale struct {
 	pluralRule   plurals.Expression             // nil for English
 
 	forStaff func() *Locale // nil for English, and in the result of ForStaff
-	phrases  *phrases       // set only in the result of ForStaff
+	// shopTexts come first in Text, so that code that the shop shares keeps its words where staff read others.
+	shopTexts map[string]*gotext.Translation // set only in the result of ForStaff
+	phrases   *phrases                       // set only in the result of ForStaff
 }
 
 // English is the language in which messages are written in the code and templates.
@@ -93,7 +96,7 @@ func Accepted(header string) *Locale {
 // text.
 func (l *Locale) Text(english string, values ...string) string {
 	text := english
-	if t := l.texts[english]; t != nil {
+	if t := cmp.Or(l.shopTexts[english], l.texts[english]); t != nil {
 		text = t.Get()
 	}
 	for i := 0; i+1 < len(values); i += 2 {

@@ -18,9 +18,9 @@ import (
 
 // Limits of one call of Translate. A text may quote what a user typed, so they bound the work for any input.
 const (
-	phraseBytesMax = 4000
-	phraseStepsMax = 400 // parts of the text that are looked up
-	phraseFitsMax  = 4000
+	phraseBytesMax = 2000
+	phraseWorkMax  = 100_000 // bytes of all the parts that are tried; what is left then stays English
+	phraseStepWork = 20      // added for each part
 )
 
 // Translate translates a finished English text of holdfast, with the dates, amounts and numbers in it. The text may join
@@ -65,6 +65,12 @@ func newPhrases(texts map[string]*gotext.Translation) *phrases {
 	return p
 }
 
+// mayFit reports whether what follows the pattern's first literal has all its other literals.
+func (p *pattern) mayFit(rest string) bool {
+	isMissing := func(literal string) bool { return !strings.Contains(rest, literal) }
+	return strings.HasSuffix(rest, p.literals[len(p.literals)-1]) && !slices.ContainsFunc(p.literals[1:], isMissing)
+}
+
 // isVague reports whether a pattern has so few words that it may fit a name, as "{1} of {2}" fits "Night of Lights".
 func (p *pattern) isVague() bool {
 	const sizeMin = 7
@@ -81,7 +87,16 @@ type reading struct {
 type phraseReader struct {
 	*Locale
 	read map[string]reading
-	fits int
+	work int
+}
+
+// spend counts the work of trying a part, and reports whether any was left for it.
+func (r *phraseReader) spend(part string) bool {
+	if r.work >= phraseWorkMax {
+		return false
+	}
+	r.work += phraseStepWork + len(part)
+	return true
 }
 
 // whole returns the reading of a text that leaves the fewest letters untranslated.
@@ -90,7 +105,7 @@ func (r *phraseReader) whole(english string) reading {
 		return found
 	}
 	best := reading{english, lowerCaseLetters(english)}
-	if english == "" || len(r.read) >= phraseStepsMax {
+	if english == "" || !r.spend(english) {
 		return best
 	}
 	r.read[english] = best
@@ -139,7 +154,7 @@ func (r *phraseReader) entry(english string, isLowered bool, offer func(reading)
 		p := &r.phrases.patterns[i]
 		rest, ok := strings.CutPrefix(english, p.literals[0])
 		isRepeat := isLowered && p.literals[0] == "" // it fitted before, and its first value may be a name
-		if ok && !isRepeat && strings.HasSuffix(rest, p.literals[len(p.literals)-1]) {
+		if ok && !isRepeat && p.mayFit(rest) {
 			r.fit(p, rest, nil, offer)
 		}
 	}
@@ -154,14 +169,13 @@ func (r *phraseReader) fit(p *pattern, rest string, values []string, offer func(
 		}
 		return
 	}
-	for at := 0; at <= len(rest) && r.fits < phraseFitsMax; at++ {
+	for at := 0; at <= len(rest); at++ {
 		skipped := strings.Index(rest[at:], next)
-		if skipped < 0 {
+		if skipped < 0 || !r.spend(rest[:at]) {
 			return
 		}
 		at += skipped
 		if at == len(rest) || utf8.RuneStart(rest[at]) {
-			r.fits++
 			r.fit(p, rest[at+len(next):], append(values, rest[:at]), offer)
 		}
 	}
@@ -174,9 +188,13 @@ func (r *phraseReader) fill(p *pattern, values []string, offer func(reading)) {
 	for i, english := range values {
 		value := reading{text: english}
 		isQuoted := strings.HasSuffix(p.literals[i], "“") || strings.HasSuffix(p.literals[i], `"`)
-		isName := strings.HasPrefix(p.literals[i+1], ", row ") || strings.HasPrefix(p.literals[i+1], ", seat ")
-		if !isQuoted && !isName {
+		if continuesSeat(p.literals[i+1]) {
+			value.unknown = lowerCaseLetters(english)
+		} else if !isQuoted {
 			value = r.whole(english)
+			if endsClause(english) { // German may have words after the value, so another reading should win
+				value.unknown++
+			}
 		}
 		unknown += value.unknown
 		pairs = append(pairs, "{"+strconv.Itoa(i+1)+"}", value.text)
@@ -186,8 +204,18 @@ func (r *phraseReader) fill(p *pattern, values []string, offer func(reading)) {
 	}
 }
 
+// endsClause reports whether a sentence or a clause ends in a text.
+func endsClause(text string) bool {
+	return strings.Contains(text+" ", ". ") || strings.Contains(text, "; ") || strings.Contains(text, ": ")
+}
+
+// continuesSeat reports whether a text is the rest of a seat's label, so that a section's or a row's name is before it.
+func continuesSeat(text string) bool {
+	return strings.HasPrefix(text, ", row ") || strings.HasPrefix(text, ", seat ")
+}
+
 // separator matches where texts are joined: the end of a sentence, or the punctuation of a list.
-var separator = regexp.MustCompile(`[.?!;:,] | [·›–×] |\n| \(|[.:)]$`)
+var separator = regexp.MustCompile(`[.?!;:,] | [·›–×+] |\n| \(|[.:)]$`)
 
 // parts offers the readings of a text as two texts with a separator, until done.
 func (r *phraseReader) parts(english string, done func() bool, offer func(reading)) {
@@ -195,10 +223,11 @@ func (r *phraseReader) parts(english string, done func() bool, offer func(readin
 		before := english[:at[0]]
 		between := english[at[0]:at[1]]
 		after := english[at[1]:]
-		if done() {
+		if done() || !r.spend(between) {
 			return
 		}
-		if strings.Count(before, "“") > strings.Count(before, "”") || strings.Count(before, `"`)%2 == 1 {
+		isQuoted := strings.Count(before, "“") > strings.Count(before, "”") || strings.Count(before, `"`)%2 == 1
+		if isQuoted || continuesSeat(english[at[0]:]) {
 			continue
 		}
 		// The punctuation may also belong to the entry before it, or a bracket to the one after it.

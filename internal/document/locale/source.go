@@ -22,7 +22,12 @@ type translator struct {
 }
 
 func (l *Locale) translator() translator {
-	text := func(english string) string { return l.Text(english) }
+	text := func(english string) string {
+		if t := l.texts[english]; t != nil {
+			return t.Get()
+		}
+		return english
+	}
 	return translator{text: text, plural: l.forms, forStaff: l.phrases != nil}
 }
 
@@ -40,16 +45,18 @@ func (l *Locale) forms(one, many string) []string {
 
 var (
 	// boundary matches the tokens that can end a translatable message: a template action, an HTML tag or a newline.
-	boundary = regexp.MustCompile(`\{\{.*?\}\}|<(?:\{\{.*?\}\}|[^>{])*>|\n`)
+	boundary = regexp.MustCompile(`\{\{.*?\}\}|<(?:\{\{.*?\}\}|\{\d|[^>{])*>|\n`)
 	// control matches template actions such as {{if}} and {{end}}, which split text into separately translated
 	// messages. Other actions become placeholders within a message.
 	control = regexp.MustCompile(`^\{\{-? *(/\*|(if|else|end|range|with|define|block|break|continue)\b|\$\w+ *:?=)`)
 	// attribute matches the HTML attributes that are displayed or read out by screen readers.
 	attribute  = regexp.MustCompile(`( (?:aria-label|alt|title|placeholder)=")((?:\{\{.*?\}\}|[^"{])*)"`)
 	pluralCall = regexp.MustCompile(`\bplural [^"]*"([^"]*)" "([^"]*)"`)
-	anyAction  = regexp.MustCompile(`\{\{.*?\}\}`)
-	literal    = regexp.MustCompile(`"[^"]*"`)
-	field      = regexp.MustCompile(`(?:\.|template "|\$)(\w+)`)
+	// brokenSentence matches a line break inside a sentence, which does not end a message of the dashboard.
+	brokenSentence = regexp.MustCompile(`([\pL\d,])\n +(\pL|\{\{[^-])`)
+	anyAction      = regexp.MustCompile(`\{\{.*?\}\}`)
+	literal        = regexp.MustCompile(`"[^"]*"`)
+	field          = regexp.MustCompile(`(?:\.|template "|\$)(\w+)`)
 )
 
 // Template translates the source of a text/template or html/template.
@@ -65,6 +72,9 @@ func (l *Locale) Template(source string) string {
 }
 
 func (t translator) template(source string) string {
+	if t.forStaff {
+		source = brokenSentence.ReplaceAllString(source, "$1 $2")
+	}
 	var out strings.Builder
 	var message []string // the pieces of the current message: literal text and {{...}} actions
 	inCode := false
@@ -169,7 +179,7 @@ func (t translator) message(parts []string) string {
 		values["{"+name+"}"] = part
 		english.WriteString("{" + name + "}")
 	}
-	if letters < 2 { // nothing to translate: just a symbol or a single letter
+	if letters < 2 || strings.Contains(english.String(), `="`) { // just a symbol, a single letter, or attributes
 		return strings.Join(parts, "")
 	}
 	whole := english.String()

@@ -23,6 +23,7 @@ func (l *Locale) ForStaff() *Locale {
 func (l *Locale) loadStaffTexts() *Locale {
 	staff := *l
 	staff.forStaff = nil
+	staff.shopTexts = l.texts
 	staff.texts = maps.Clone(l.texts)
 	for _, name := range l.staffCatalogues() {
 		po, _ := files.ReadFile(name) // an embedded file that was just listed

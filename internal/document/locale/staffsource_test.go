@@ -19,28 +19,42 @@ import (
 
 const root = "../../../"
 
-// staffFolders are the packages whose texts the dashboard shows.
+// staffFolders are the packages and files whose texts the dashboard shows.
 var staffFolders = []string{
 	"client/eventfile",
+	"fsm/eventspec",
+	"fsm/holdfast/currency.go",
+	"fsm/holdfast/outcome.go",
+	"internal/input/photo",
 	"internal/input/spreadsheet",
+	"internal/input/timezone",
 	"internal/office/bankmatch",
 	"internal/office/dashboard",
 	"internal/office/eventcheck",
 	"internal/office/eventform",
 	"internal/office/eventplan",
+	"internal/office/officehttp",
 	"internal/office/operation",
 	"internal/office/ordersearch",
 	"internal/office/planeditor",
 	"internal/office/report",
 	"internal/office/staff",
+	"internal/protocol/apierror",
+	"internal/web/budget",
+	"internal/web/server/errors.go",
 }
+
+// unread matches the files in staffFolders whose texts the dashboard does not show: checks of what its forms cannot send,
+// and words that are compared.
+var unread = regexp.MustCompile(`testdata|eventspec/(encoding|layout|plan|queuerules|removed|renames|show|spec|tier)\.go|` +
+	`report/surname\.go`)
 
 // staffSources returns the texts for staff, and the files in which each appears.
 func staffSources(t *testing.T) map[message][]string {
 	found := map[message][]string{}
 	for _, folder := range staffFolders {
 		err := filepath.WalkDir(root+folder, func(file string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || strings.Contains(file, "testdata") {
+			if err != nil || d.IsDir() || unread.MatchString(filepath.ToSlash(file)) {
 				return err
 			}
 			name := strings.TrimPrefix(filepath.ToSlash(file), root)
@@ -99,15 +113,19 @@ var (
 	// forPrograms matches the functions whose arguments people do not read in the dashboard.
 	forPrograms = regexp.MustCompile(`(?i)^panic$|\blog\w*\.(debug|info|warn|error)\w*$|^(regexp|strings\.(Has|Cut|Trim|Contains|Split))|` +
 		`\.(Format|AppendFormat)$|^time\.Parse|(Header\(\)|Header|\bh)\.(Get|Set|Add|Del)$`)
-	// notProse matches routes, markup, layouts of times, and the values of HTTP headers.
-	notProse = regexp.MustCompile(`^(GET|POST) |<\w|</|="|\bJan(uary)?\b.*(2006|15:04)|2 Jan|15:04|^[a-z]+-src |charset=|^attachment;`)
-	verb     = regexp.MustCompile(`%(?:\[\d\])?[-+# 0-9.]*[a-zA-Z%]`)
-	word     = regexp.MustCompile(`\pL\pL`)
+	// notProse matches routes, markup, layouts of times, the values of HTTP headers, SVG paths and lists of currencies.
+	notProse = regexp.MustCompile(`^(GET|POST) |<\w|</|="|\bJan(uary)?\b.*(2006|15:04)|2 Jan|15:04|^[a-z]+-src |charset=|^attachment;|` +
+		`^event: |^[Mm][\d.]+[ ,]|^([a-z]{3} ){8}`)
+	verb = regexp.MustCompile(`%(?:\[\d\])?[-+# 0-9.]*[a-zA-Z%]`)
+	word = regexp.MustCompile(`\pL\pL`)
 )
 
 func (g goTexts) visit(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.ImportSpec, *ast.StructType:
+		return false
+	case *ast.KeyValueExpr:
+		ast.Inspect(n.Value, g.visit)
 		return false
 	case *ast.CallExpr:
 		return g.call(n)

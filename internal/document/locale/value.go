@@ -12,8 +12,9 @@ import (
 )
 
 // englishValues has the forms of values. They are compiled when staff first need them.
-var englishValues = sync.OnceValue(func() (forms struct{ number, date *regexp.Regexp }) {
+var englishValues = sync.OnceValue(func() (forms struct{ number, clock, date *regexp.Regexp }) {
 	forms.number = regexp.MustCompile(`^([-−+]?)([€$£¥]|[A-Z]{3}\x{a0})?(\d{1,3}(?:,\d{3})+|\d+)(\.\d+)?( ?%| [A-Z]{3})?$`)
+	forms.clock = regexp.MustCompile(`^(\d\d:\d\d(?::\d\d)?) ([A-Z]{3,5})$`)
 	forms.date = regexp.MustCompile(`^(?:(\d{1,2}) )?([A-Z][a-z]+)( \d{4})?(?:,? (\d\d:\d\d(?::\d\d)?)(?: ([A-Z]{3,5}|[-+]\d+))?)?$`)
 	return forms
 })
@@ -24,8 +25,14 @@ func (l *Locale) value(english string) (text string, ok bool) {
 	if m := forms.number.FindStringSubmatch(english); m != nil {
 		return m[1] + l.number(m[2], m[3]+m[4], m[5]), true
 	}
-	if clock, zone, ok := strings.Cut(english, " "); ok && strings.Count(clock, ":") > 0 && lowerCaseLetters(english) == 0 {
-		return clock + " " + l.Text(zone), true
+	if m := forms.clock.FindStringSubmatch(english); m != nil {
+		return m[1] + " " + l.Text(m[2]), true
+	}
+	if day, err := time.Parse(time.DateOnly, english); err == nil {
+		return l.Day(day), true
+	}
+	if month, err := time.Parse("2006-01", english); err == nil {
+		return l.Month(month), true
 	}
 	return l.date(english)
 }
@@ -89,4 +96,13 @@ func (l *Locale) name(english string, n int, nameOf func(i int) string) (string,
 		}
 	}
 	return "", false
+}
+
+// Seats translates the words "row" and "seat" in the English label of a seat, or in a list of labels. Unlike Translate, it
+// never takes the name of a section for a text of the catalogue.
+func (l *Locale) Seats(english string) string {
+	return strings.NewReplacer(
+		", row ", l.Text(", row {value}", "value", ""),
+		", seat ", l.Text(", seat {value}", "value", ""),
+	).Replace(english)
 }

@@ -31,6 +31,10 @@ func checkValues(t *testing.T, file string, call *ast.CallExpr) {
 // The values of a script's text are an object on the same line, or a variable that is set to one.
 func TestScriptsGiveTextsTheirValues(t *testing.T) {
 	files, err := filepath.Glob("../../web/page/static/*.js")
+	for _, folder := range []string{"static", "scanner"} {
+		forStaff, _ := filepath.Glob("../../office/dashboard/" + folder + "/*.js") // fails only for a malformed pattern
+		files = append(files, forStaff...)
+	}
 	if err != nil || len(files) == 0 {
 		t.Fatalf("got %d scripts and the error %v, want the shop's scripts", len(files), err)
 	}

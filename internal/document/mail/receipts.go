@@ -148,10 +148,10 @@ func (r *Receipts) message(ctx context.Context, notification ordersummary.Notifi
 			return nil, err
 		}
 	}
-	language := cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)
 	if data.brand, err = r.cfg.Brands.Of(ctx, data.Spec.Organization); err != nil {
 		return nil, err
 	}
+	language := cmp.Or(locale.Find(to.Language), data.brand.Language(r.cfg.Locale))
 	data.translate(language)
 	data.hasPasses = r.cfg.Wallets.HasKeys(data.Spec.Organization)
 	reason := notification.Reason

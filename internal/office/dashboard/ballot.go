@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 // BallotPhases returns the names of the event's phases that are ballots.
@@ -51,13 +50,13 @@ func (d *Dashboard) ballotPage(req *request) error {
 	}
 	starts := map[string]string{}
 	for _, date := range req.Dates {
-		starts[date.Event.Name] = eventinfo.DateLabel(&date.Event.Spec, locale.English)
+		starts[date.Event.Name] = eventinfo.DateLabel(&date.Event.Spec, req.Locale())
 	}
 	for i, row := range demand.Dates {
 		demand.Dates[i].Name = cmp.Or(starts[row.Name], row.Name)
 	}
 	for i, row := range demand.Prices {
-		demand.Prices[i].Name = locale.English.Money(*row.Price)
+		demand.Prices[i].Name = req.Locale().Money(*row.Price)
 	}
 	isOpen := demand.Ballot.State == holdfast.BallotOpen.String()
 	isFestival := len(req.Event.Spec.Days) > 0 // the editor gives it no further dates

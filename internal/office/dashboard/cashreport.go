@@ -16,7 +16,7 @@ import (
 // CashierName returns a cashier's name without the organization.
 func (req *request) CashierName(author string) string {
 	if author == permission.LocalAuthor {
-		return "the site operator"
+		return req.translate("the site operator")
 	}
 	return strings.TrimPrefix(apikey.AuthorLabel(author), req.User.Organization+"/")
 }
@@ -47,7 +47,7 @@ func (d *Dashboard) cashReportPage(req *request) error {
 	}
 	cashiers := []cashierDay{{Name: req.User.Email}} // the user's own table comes first
 	for _, t := range cashReport.Totals {
-		name := cmp.Or(req.CashierName(t.Cashier), "Others")
+		name := cmp.Or(req.CashierName(t.Cashier), req.translate("Others"))
 		at := slices.IndexFunc(cashiers, func(c cashierDay) bool { return c.Name == name })
 		if at < 0 {
 			at = len(cashiers)

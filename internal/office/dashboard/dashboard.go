@@ -105,6 +105,7 @@ func (d *Dashboard) routes() []route {
 		{"GET /signin/{link}", nil, d.checkLink},
 		{"POST /signout", nil, d.signOut}, // also for a person who has no role
 		{"GET /{$}", allStaff, d.homePage},
+		{"POST /translate", allStaff, d.translateTexts},
 		{"GET /events", allStaff, d.eventsPage},
 		{"GET /components", allStaff, d.componentsPage},
 

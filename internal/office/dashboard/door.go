@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
@@ -66,15 +67,11 @@ func webAssemblySource(userAgent string) string {
 // scannerPage is the only page that may use the camera and WebAssembly. Phones store it, so it has no personal data and
 // nothing of the session.
 func (d *Dashboard) scannerPage(req *request) error {
-	verdicts, err := json.Marshal(operation.VerdictTexts)
-	if err != nil {
-		return err
-	}
 	page, err := parseTemplates(req.Locale(), scannerFiles, "scanner/page.html")
 	if err != nil {
 		return err
 	}
-	req.Data = string(verdicts)
+	req.Data = req.scannerTexts()
 	var html bytes.Buffer
 	if err := page.Execute(&html, req); err != nil {
 		return err
@@ -85,6 +82,27 @@ func (d *Dashboard) scannerPage(req *request) error {
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	_, _ = html.WriteTo(req.w) // fails only if the browser has disconnected
 	return nil
+}
+
+// scannerTexts has what the scanner needs to speak the reader's language without a network, as JSON.
+type scannerTexts struct {
+	Verdicts string // operation.VerdictTexts
+	Messages string // the translations of the API's messages about a scan, by their English
+}
+
+func (req *request) scannerTexts() scannerTexts {
+	verdicts := map[holdfast.Verdict]operation.VerdictText{}
+	messages := map[string]string{}
+	for _, english := range []string{operation.EnteredThenEnded, "there is no network and no offline list"} {
+		messages[english] = req.translate(english)
+	}
+	for verdict, text := range operation.VerdictTexts {
+		messages[text.Title] = req.translate(text.Title)
+		verdicts[verdict] = operation.VerdictText{Title: messages[text.Title], Advice: req.translate(text.Advice)}
+	}
+	encodedVerdicts, _ := json.Marshal(verdicts) // maps of texts cannot fail
+	encodedMessages, _ := json.Marshal(messages)
+	return scannerTexts{string(encodedVerdicts), string(encodedMessages)}
 }
 
 var scannerTypes = map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8",

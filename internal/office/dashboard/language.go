@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -65,8 +66,7 @@ func (d *Dashboard) chooseLanguage(req *request) error {
 		req.setCookie(cookieLanguage, l.Tag, languageLifetime)
 	}
 	back := req.PostFormValue("back")
-	file, _, _ := strings.Cut(back, "?")
-	if !strings.HasPrefix(back, Path+"/") || strings.Contains(file, "..") {
+	if to, err := url.Parse(back); err != nil || !strings.HasPrefix(back, Path+"/") || strings.Contains(to.Path, "..") {
 		back = Path + "/"
 	}
 	http.Redirect(req.w, req.Request, back, http.StatusSeeOther)

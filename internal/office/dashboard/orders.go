@@ -213,7 +213,7 @@ func (req *request) AuthorName(author string) string {
 	role, _, _ := strings.Cut(author, "/")
 	if role != req.User.Organization &&
 		(role == "frontend" || role == "payment") {
-		return "the buyer"
+		return req.translate("the buyer")
 	}
 	return req.CashierName(author)
 }

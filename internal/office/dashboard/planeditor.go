@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/venue"
 	"github.com/holdfast-db/holdfast/internal/office/planeditor"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
@@ -54,6 +55,19 @@ type planAnswer struct {
 	File     string              `json:"file,omitempty"`
 	Review   string              `json:"review,omitempty"`   // HTML that asks to confirm the change
 	Location string              `json:"location,omitempty"` // the page to open, once the plan is saved
+}
+
+// translate puts the answer's texts into a language.
+func (a *planAnswer) translate(l *locale.Locale) {
+	a.Error = l.Translate(a.Error)
+	for i, warning := range a.Warnings {
+		a.Warnings[i] = l.Translate(warning)
+	}
+	if a.Report != nil {
+		for i, problem := range a.Report.Problems {
+			a.Report.Problems[i].Text = l.Translate(problem.Text)
+		}
+	}
 }
 
 var errPlanChanged = apierror.New(http.StatusConflict, "plan_changed",
@@ -110,6 +124,7 @@ func (req *request) answerPlanRequest(save func(*planeditor.Drawing, *eventspec.
 		status = refusal.Status
 		answer = planAnswer{Error: sentence(refusal)}
 	}
+	answer.translate(req.Locale())
 	req.w.Header().Set("Content-Type", "application/json")
 	req.w.WriteHeader(status)
 	_ = json.NewEncoder(req.w).Encode(answer) // fails only if the browser has disconnected

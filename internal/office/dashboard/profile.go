@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"html/template"
@@ -62,6 +63,9 @@ func (d *Dashboard) profilePage(req *request) error {
 		{settingsInput{Name: "legal_notice_url", Label: "Legal notice", Control: "url"}, p.LegalNoticeURL, &update.LegalNoticeURL},
 		{settingsInput{Name: "privacy_url", Label: "Privacy policy", Control: "url"}, p.PrivacyURL, &update.PrivacyURL},
 		{settingsInput{Name: "terms_url", Label: "Terms", Control: "url"}, p.TermsURL, &update.TermsURL},
+		{settingsInput{Name: "language", Label: "Language of documents", Control: "select", Options: d.languageOptions(),
+			Hint: "For emails, tickets and invoices of box office sales, and for statements. Online buyers get theirs in " +
+				"the language in which they bought."}, p.Language, &update.Language},
 	} {
 		in := &f.settingsInput
 		in.Value = f.stored
@@ -79,6 +83,10 @@ func (d *Dashboard) profilePage(req *request) error {
 				fmt.Sprintf("a colleague has just changed this to “%s”; save again to replace it", f.stored))
 		}
 	}
+	language := page.Input("language")
+	for i := range language.Options {
+		language.Options[i].Chosen = language.Options[i].Value == language.Value
+	}
 	if req.Method == http.MethodPost {
 		if err := page.readLogo(req, &update); err != nil {
 			return err
@@ -93,6 +101,15 @@ func (d *Dashboard) profilePage(req *request) error {
 	req.w.Header().Set("Content-Security-Policy",
 		req.w.Header().Get("Content-Security-Policy")+"; img-src 'self' data: blob:")
 	return req.renderStatus(page.status(), "profile", page)
+}
+
+// languageOptions lists the languages that an organization can choose, after that of the site.
+func (d *Dashboard) languageOptions() []settingsOption {
+	options := []settingsOption{{Text: "As the site (" + cmp.Or(d.Locale, locale.English).Name + ")"}}
+	for _, l := range locale.All {
+		options = append(options, settingsOption{Value: l.Tag, Text: l.Name})
+	}
+	return options
 }
 
 // readLogo takes the logo from the form. A browser empties a file input when the form is shown again, so the logo travels
@@ -135,9 +152,11 @@ func (d *Dashboard) sampleEmail(req *request) error {
 	if err != nil {
 		return err
 	}
-	letter := mail.Letter{Brand: b, Site: d.PublicURL, Subject: "Your tickets are ready", Greeting: "Hello Anna,",
-		Paragraphs: []string{"Thank you for your order."}, Note: b.Look(locale.English).OrderNote,
-		Buttons: []brand.Link{{Text: "View my tickets", URL: "#"}}}
+	l := b.Language(d.Locale)
+	say := l.ForStaff().Translate
+	letter := mail.Letter{Brand: b, Locale: l, Site: d.PublicURL, Subject: say("Your tickets are ready"),
+		Greeting: say("Hello Anna,"), Paragraphs: []string{say("Thank you for your order.")}, Note: b.Look(l).OrderNote,
+		Buttons: []brand.Link{{Text: say("View my tickets"), URL: "#"}}}
 	message, err := letter.To(person.Person{})
 	if err != nil {
 		return err

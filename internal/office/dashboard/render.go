@@ -66,6 +66,7 @@ func languageFunctions(l *locale.Locale) template.FuncMap {
 			return l.Plural(reflect.ValueOf(n).Convert(reflect.TypeFor[int64]()).Int(), one, many)
 		},
 		"money": l.Money,
+		"seats": l.Seats,
 		// The template function "minor" formats an amount given in minor units, such as cents, of the event's currency.
 		"minor": func(e *view.Event, minor int64) string {
 			return l.Money(holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
@@ -158,12 +159,14 @@ func (req *request) renderStatus(status int, page string, data any) error {
 	return nil
 }
 
-func (d *Dashboard) static(req *request) error { return req.sendStatic(files) }
+func (d *Dashboard) static(req *request) error { return req.sendStatic(files, req.Locale()) }
 
 // shopStatic serves the shop's files, of which the box office uses the map.
-func (d *Dashboard) shopStatic(req *request) error { return req.sendStatic(page.StaticFiles) }
+func (d *Dashboard) shopStatic(req *request) error {
+	return req.sendStatic(page.StaticFiles, locale.Find(req.Locale().Tag))
+}
 
-func (req *request) sendStatic(from embed.FS) error {
+func (req *request) sendStatic(from embed.FS, l *locale.Locale) error {
 	name := "static/" + req.PathValue("file")
 	if compressed, err := from.ReadFile(name + ".gz"); err == nil { // a library
 		req.w.Header().Set("Content-Type", "text/javascript; charset=utf-8")
@@ -177,7 +180,7 @@ func (req *request) sendStatic(from embed.FS) error {
 		return nil
 	}
 	if path.Ext(name) == ".js" {
-		content = []byte(req.Locale().Script(string(content)))
+		content = []byte(l.Script(string(content)))
 	}
 	// The names have no hash, so caches must not keep these files: after an upgrade they would not fit the pages.
 	http.ServeContent(req.w, req.Request, name, time.Time{}, bytes.NewReader(content))

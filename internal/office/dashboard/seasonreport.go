@@ -13,7 +13,7 @@ func (d *Dashboard) seasonReportPage(req *request) error {
 	if err != nil {
 		return err
 	}
-	headings, rows := report.SeasonLines(&figures)
+	headings, rows := report.SeasonLines(&figures, req.Locale())
 	return req.render("seasonreport", struct {
 		organizer.SeasonReport
 		Headings []string

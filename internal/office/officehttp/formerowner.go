@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 )
 
@@ -20,8 +19,8 @@ func (s *Service) emailAboutAccount(ctx context.Context, owner holdfast.User, ac
 	if err != nil || !s.cfg.Mailer.CanSend() {
 		return
 	}
-	b, _ := s.cfg.Brands.Of(ctx, owner.Organization)   // the email does not fail without it
-	letter := s.cfg.Mailer.LetterOf(b, locale.English) // like the dashboard
+	b, _ := s.cfg.Brands.Of(ctx, owner.Organization) // the email does not fail without it
+	letter := s.staffLetter(b)
 	letter.Subject = "Does this Stripe account belong to " + cmp.Or(b.Profile.Name, owner.Organization) + "?"
 	letter.Paragraphs = []string{
 		fmt.Sprintf("%s is no longer an owner, and had connected the Stripe account %s. Events that use it still pay into it.",
@@ -31,7 +30,7 @@ func (s *Service) emailAboutAccount(ctx context.Context, owner holdfast.User, ac
 	}
 	page := s.cfg.PublicURL + dashboard.Path + "/organization/payments?organization=" + url.QueryEscape(owner.Organization)
 	letter.Buttons = []brand.Link{{Text: "Decide now", URL: page}}
-	if !s.cfg.Mailer.SendLater(to, letter) {
+	if !s.cfg.Mailer.SendLater(to, translated(letter)) {
 		s.cfg.Log.Warn("too many emails wait to be sent; one about the payment account of a former owner was dropped")
 	}
 }

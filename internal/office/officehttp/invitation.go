@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 )
 
@@ -27,7 +26,7 @@ func (s *Service) emailInvitation(ctx context.Context, organization string, i or
 	b, _ := s.cfg.Brands.Of(ctx, organization) // the email does not fail without it
 	name := cmp.Or(b.Profile.Name, organization)
 	token, err := s.staff.InvitationLink(organization, to, i.ExpiresAt)
-	letter := s.cfg.Mailer.LetterOf(b, locale.English) // like the dashboard
+	letter := s.staffLetter(b)
 	letter.Organization = organization
 	letter.Subject = "You are invited to work for " + name
 	letter.Paragraphs = []string{
@@ -40,7 +39,7 @@ func (s *Service) emailInvitation(ctx context.Context, organization string, i or
 	}
 	letter.Footnote = "The link answers this invitation, once. If you did not expect this email, ignore it."
 	if err == nil {
-		err = s.cfg.Mailer.Send(ctx, to, letter)
+		err = s.cfg.Mailer.Send(ctx, to, translated(letter))
 	}
 	if err != nil {
 		s.cfg.Log.Warn("an email could not be sent", "err", err)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/email"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
@@ -41,12 +40,12 @@ func (s *Service) newStaff() *staff.Service {
 // emailCode is staff.Config.Email. Unlike a buyer's code, this one cannot follow from the cluster's secret, which edge frontends
 // have too. So the requests of a flood get states that are signed for the code of an earlier email.
 func (s *Service) emailCode(ctx context.Context, to email.Address, code string) (string, error) {
-	letter := s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), locale.English) // like the dashboard
+	letter := s.staffLetter(s.cfg.Brands.OfShop(ctx))
 	letter.Subject = "Your sign-in code"
 	letter.Code = code
 	letter.Paragraphs = []string{"Enter this code to sign in. It is valid for 15 minutes."}
 	letter.Footnote = "If you did not ask for it, ignore this email."
-	sent, err := s.cfg.Mailer.SendSignIn(ctx, mailer.StaffSignIn, to, letter, code)
+	sent, err := s.cfg.Mailer.SendSignIn(ctx, mailer.StaffSignIn, to, translated(letter), code)
 	return sent.Code, err
 }
 

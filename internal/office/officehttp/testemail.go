@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 )
@@ -25,7 +24,7 @@ func (s *Service) emailTest(ctx context.Context, user holdfast.User) string {
 		return "too many were just sent; try again in ten minutes"
 	}
 	b, _ := s.cfg.Brands.Of(ctx, user.Organization) // the email does not fail without it
-	letter := s.cfg.Mailer.LetterOf(b, locale.English)
+	letter := s.staffLetter(b)
 	letter.HasSecret = false // replies go where those to tickets go
 	letter.Subject = "Your ticket shop can send email"
 	letter.Paragraphs = []string{
@@ -34,7 +33,7 @@ func (s *Service) emailTest(ctx context.Context, user holdfast.User) string {
 			"If it does not, tickets may end up as spam: tell the operator of your shop.",
 	}
 	letter.Footnote = "You are receiving this email because you asked for a test."
-	err = s.cfg.Mailer.Send(ctx, to, letter)
+	err = s.cfg.Mailer.Send(ctx, to, translated(letter))
 	if failure, ok := errors.AsType[*payment.Error](err); ok {
 		return fmt.Sprintf("%s (%s)", failure.Message, failure.Code)
 	} else if err != nil {

@@ -58,6 +58,9 @@ var VerdictTexts = map[holdfast.Verdict]VerdictText{
 	holdfast.ScanInvalid:     {"Not a valid code", "It is not a ticket from this shop."},
 }
 
+// EnteredThenEnded is the message of a scan whose ticket stopped being valid afterwards.
+const EnteredThenEnded = "Checked in, then refunded, returned, exchanged or transferred"
+
 func scanTicket(c *Call, in *organizer.ScanRequest) (out organizer.Scan, err error) {
 	if err := c.checkHasDoor(); err != nil {
 		return out, err
@@ -154,7 +157,7 @@ func newScan(e *view.Event, s holdfast.Scan) organizer.Scan {
 	out.InvoiceOpen = s.InvoiceOpen
 	switch {
 	case s.GivenUp:
-		out.Message = "Checked in, then refunded, returned, exchanged or transferred"
+		out.Message = EnteredThenEnded
 	case s.InvoiceOpen && s.Verdict == holdfast.ScanWelcome:
 		out.Message = "Welcome, but the order is not paid yet"
 	}

@@ -3,7 +3,6 @@ package operation
 // This file has the emails in the organizer's own words to the holders of a date.
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -155,7 +153,7 @@ func (c *Call) previewEmail(out *organizer.Announcement, p ordersummary.Purchase
 	if err != nil {
 		return err
 	}
-	message, err := mail.Preview(p, about, reason, words, c.PublicURL+"/o/…", b, cmp.Or(c.Locale, locale.English), c.Wallets)
+	message, err := mail.Preview(p, about, reason, words, c.PublicURL+"/o/…", b, b.Language(c.Locale), c.Wallets)
 	out.Subject = message.Subject
 	out.Text = message.Text
 	out.HTML = message.HTML

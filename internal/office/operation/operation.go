@@ -51,7 +51,7 @@ type Config struct {
 	OrderPath func(link clustersecret.StaffLink, now time.Time) string
 	Signer    func(context.Context) (*ticketcode.Signer, error)
 	Printer   *ticket.Printer // nil means one that reports nothing
-	Locale    *locale.Locale  // of buyers who chose none; nil means English
+	Locale    *locale.Locale  // the site's, for organizations that chose none; nil means English
 	Wallets   *wallet.Keys    // for previews of emails; may be nil
 	Members   []string        // the nodes whose health the checks of an event include; only operators may ask them
 	Brands    *brand.Cache    // is told of changes; may be nil

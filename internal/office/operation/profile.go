@@ -108,7 +108,7 @@ func showProfile(c *Call, _ *organizer.None) (organizer.Profile, error) {
 	p := &stored.Profile
 	out := organizer.Profile{Organization: c.User.Organization, Version: stored.Version, Name: p.Name, Colour: p.Colour,
 		Email: p.Email, Welcome: p.Welcome, OrderNote: p.OrderNote, Signature: p.Signature, Footer: p.Footer,
-		LegalNoticeURL: p.LegalNoticeURL, PrivacyURL: p.PrivacyURL, TermsURL: p.TermsURL}
+		LegalNoticeURL: p.LegalNoticeURL, PrivacyURL: p.PrivacyURL, TermsURL: p.TermsURL, Language: p.Language}
 	if path := brand.LogoPath(c.User.Organization, p.Logo); path != "" {
 		out.LogoURL = c.PublicURL + path
 	}
@@ -167,6 +167,12 @@ func editProfile(cmd *command.PutProfile, in *organizer.ProfileUpdate) error {
 		{"legal_notice_url", in.LegalNoticeURL, &p.LegalNoticeURL, m.address},
 		{"privacy_url", in.PrivacyURL, &p.PrivacyURL, m.address},
 		{"terms_url", in.TermsURL, &p.TermsURL, m.address},
+		{"language", in.Language, &p.Language, func(field, typed string) string {
+			if locale.Find(typed) == nil {
+				m.add(field, "the shop speaks %s", languageTags())
+			}
+			return typed
+		}},
 	} {
 		if f.given == nil {
 			continue
@@ -188,14 +194,24 @@ func editProfile(cmd *command.PutProfile, in *organizer.ProfileUpdate) error {
 }
 
 func languageOf(tag string) (*locale.Locale, error) {
+	if l := locale.Find(tag); l != nil {
+		return l, nil
+	}
+	return nil, apierror.Invalid("language", "the shop speaks %s", languageTags())
+}
+
+func languageTags() string {
 	var tags []string
 	for _, l := range locale.All {
 		tags = append(tags, l.Tag)
-		if l.Tag == tag {
-			return l, nil
-		}
 	}
-	return nil, apierror.Invalid("language", "the shop speaks %s", strings.Join(tags, ", "))
+	return strings.Join(tags, ", ")
+}
+
+// documentLanguage returns the language of an organization's documents, for readers who have chosen none.
+func (c *Call) documentLanguage(organization string) *locale.Locale {
+	b, _ := c.Brands.Of(c, organization) // without the profile, a document is in the site's language
+	return b.Language(c.Locale)
 }
 
 func listTranslations(c *Call, in *organizer.TranslationsRequest) (list organizer.Translations, err error) {

@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
@@ -110,7 +109,7 @@ func (c *Call) previewSeasonEmail(out *organizer.Announcement, p ordersummary.Pu
 		reason = holdfast.NotificationGameCancelled
 	}
 	game := ordersummary.New(holdfast.Order{Event: c.Event.EventRef}, spec, c.Event.Layout)
-	message, err := mail.PreviewForSeason(p, order, game, reason, words, c.PublicURL+"/o/…", b, cmp.Or(c.Locale, locale.English))
+	message, err := mail.PreviewForSeason(p, order, game, reason, words, c.PublicURL+"/o/…", b, b.Language(c.Locale))
 	out.Subject = message.Subject
 	out.Text = message.Text
 	out.HTML = message.HTML

@@ -117,7 +117,7 @@ func exportStatement(c *Call, in *organizer.StatementExport) (file organizer.Fil
 	if format != "pdf" {
 		return TableFile(name, format, report.StatementTable(&statement)), nil
 	}
-	content := report.StatementPDF(&statement)
+	content := report.StatementPDF(&statement, c.documentLanguage(c.Event.Spec.Organization))
 	return organizer.File{Name: name + ".pdf", ContentType: "application/pdf", Write: func(w io.Writer) error {
 		_, err := w.Write(content)
 		return err

@@ -100,13 +100,14 @@ func printTickets(c *Call, in *organizer.TicketsPrintRequest) (organizer.File, e
 	return pdfFile(sets[0].FileName(), file), err
 }
 
-// printLanguage returns what chooses the language of an order's PDF: the one asked for, the buyer's, or the shop's.
+// printLanguage returns what chooses the language of an order's PDF: the one asked for, the buyer's, or the organization's.
 func (c *Call) printLanguage(in *organizer.PrintRequest) (func(report.Order) *locale.Locale, error) {
 	if in.Language != "" && locale.Find(in.Language) == nil {
 		return nil, apierror.Invalid("language", "%q is not a supported language", in.Language)
 	}
+	other := c.documentLanguage(c.Event.Spec.Organization)
 	return func(o report.Order) *locale.Locale {
-		return cmp.Or(locale.Find(cmp.Or(in.Language, o.Person.Language)), c.Locale, locale.English)
+		return cmp.Or(locale.Find(cmp.Or(in.Language, o.Person.Language)), other)
 	}, nil
 }
 

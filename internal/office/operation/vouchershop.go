@@ -50,7 +50,7 @@ func setUpVouchers(c *Call, in *organizer.VoucherShopRequest) (none organizer.Vo
 	if err := c.takeTurn(budget.File, 0); err != nil {
 		return none, err
 	}
-	event, err := describeVoucherShop(in, cmp.Or(c.Locale, locale.English))
+	event, err := describeVoucherShop(in, c.documentLanguage(c.User.Organization))
 	if err != nil {
 		return none, err
 	}

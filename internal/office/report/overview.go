@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 // NewOverview builds the overview from an event's sales figures.
@@ -60,9 +61,9 @@ func statusAt(e *view.Event, nowMs int64) string {
 	phase := e.Spec.PhaseAt(nowMs)
 	switch {
 	case e.Spec.Status == eventspec.StatusCancelled:
-		return "cancelled"
+		return locale.Message("cancelled")
 	case e.Over:
-		return "over"
+		return locale.Message("over")
 	case e.Sale == holdfast.SaleClosed:
 		return "sale closed"
 	case e.Sale == holdfast.SalePaused, e.Sale == holdfast.SaleOpen && e.Suspended:
@@ -76,7 +77,7 @@ func statusAt(e *view.Event, nowMs int64) string {
 	case e.Sale == holdfast.SaleOpen:
 		return OnSale
 	case e.Spec.Status == eventspec.StatusDraft:
-		return "draft"
+		return locale.Message("draft")
 	}
 	return "not on sale"
 }

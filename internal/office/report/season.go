@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 )
 
@@ -59,10 +60,10 @@ func SeasonTable(r *organizer.SeasonReport) sheet.Table {
 }
 
 // SeasonLines returns the headings of SeasonTable, and its rows as texts.
-func SeasonLines(r *organizer.SeasonReport) (headings []string, rows [][]string) {
+func SeasonLines(r *organizer.SeasonReport, l *locale.Locale) (headings []string, rows [][]string) {
 	table := SeasonTable(r)
 	for _, column := range table.Columns {
-		headings = append(headings, sheet.Heading(column))
+		headings = append(headings, l.Translate(sheet.Heading(column)))
 	}
 	const texts = 3 // columns before the figures
 	for cells := range table.Rows {
@@ -70,7 +71,7 @@ func SeasonLines(r *organizer.SeasonReport) (headings []string, rows [][]string)
 		for _, cell := range cells[:texts] {
 			row = append(row, cell.(string))
 		}
-		rows = append(rows, append(row, StatementLine{Cells: cells[texts:]}.Texts(len(cells)-texts)...))
+		rows = append(rows, append(row, StatementLine{Cells: cells[texts:]}.Texts(len(cells)-texts, l)...))
 	}
 	return headings, rows
 }

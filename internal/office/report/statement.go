@@ -29,17 +29,33 @@ type StatementLine struct {
 	Text       string
 	Cells      []any
 	IsSubtotal bool
+
+	name string // the start of Text, if the organizer has written it
+}
+
+// In returns the part with its texts in a language. The names that the organizer has written stay.
+func (part StatementPart) In(l *locale.Locale) StatementPart {
+	l = l.ForStaff()
+	out := StatementPart{Title: l.Translate(part.Title)}
+	for _, column := range part.Columns {
+		out.Columns = append(out.Columns, l.Translate(column))
+	}
+	for _, line := range part.Lines {
+		line.Text = line.name + l.Translate(strings.TrimPrefix(line.Text, line.name))
+		out.Lines = append(out.Lines, line)
+	}
+	return out
 }
 
 // Texts returns a text for each of so many columns.
-func (line StatementLine) Texts(columns int) []string {
+func (line StatementLine) Texts(columns int, l *locale.Locale) []string {
 	texts := make([]string, columns-len(line.Cells), columns)
 	for _, cell := range line.Cells {
 		switch v := cell.(type) {
 		case holdfast.Money:
-			texts = append(texts, locale.English.Money(v))
+			texts = append(texts, l.Money(v))
 		case int:
-			texts = append(texts, locale.English.Count(int64(v)))
+			texts = append(texts, l.Count(int64(v)))
 		default:
 			texts = append(texts, "")
 		}
@@ -126,7 +142,9 @@ func (w statementWriter) dates(s *organizer.Statement) StatementPart {
 			Cells: []any{d.Capacity, d.Valid, d.Attended, w.money(d.GrossMinor), w.money(d.NetMinor), w.money(d.SettleMinor)}}
 	}
 	for i := range s.Dates {
-		part.Lines = append(part.Lines, line(DateLabel(&s.Dates[i]), &s.Dates[i].Statement))
+		date := line(DateLabel(&s.Dates[i]), &s.Dates[i].Statement)
+		date.name = s.Dates[i].Title
+		part.Lines = append(part.Lines, date)
 	}
 	total := line("Total", &s.Statement)
 	total.IsSubtotal = true
@@ -177,11 +195,13 @@ func (w statementWriter) proceeds(title string, p *view.Proceeds, gross, net str
 		}
 	}
 	for _, price := range p.Prices {
-		text := strings.TrimSuffix(price.Tier+", "+price.PriceType, ", ")
+		name := strings.TrimSuffix(price.Tier+", "+price.PriceType, ", ")
+		text := name
 		if price.PriceMinor == 0 {
 			text += " (comp)"
 		}
-		add(StatementLine{Text: text, Cells: []any{w.money(price.PriceMinor), price.Count, w.money(price.AmountMinor)}})
+		add(StatementLine{Text: text, name: name,
+			Cells: []any{w.money(price.PriceMinor), price.Count, w.money(price.AmountMinor)}})
 	}
 	add(w.subtotal("Face value", p.FaceValueMinor), w.amount("Discounts", p.DiscountsMinor), w.amount("Booking fees charged", p.FeesAddedMinor))
 	addIfAny(eventinfo.Capitalize(w.tax)+" added to prices and fees", p.TaxAddedMinor)
@@ -209,11 +229,11 @@ func (w statementWriter) settlement(s *organizer.Statement) StatementPart {
 			}
 			d := date.Deductions[at]
 			isAlike = isAlike && d.Bps == sum.Bps && d.PerTicketMinor == sum.PerTicketMinor
-			d.Name += " (" + DateLabel(date) + ")"
-			byDate = append(byDate, w.deduction(d, "its net box office of "+locale.English.Money(w.money(date.NetMinor))))
+			base := "its net box office of " + locale.English.Money(w.money(date.NetMinor))
+			byDate = append(byDate, w.deduction(d, " ("+DateLabel(date)+")", base))
 		}
 		if isAlike || len(s.Dates) == 1 {
-			part.Lines = append(part.Lines, w.deduction(sum, "the net box office"))
+			part.Lines = append(part.Lines, w.deduction(sum, "", "the net box office"))
 		} else {
 			part.Lines = append(part.Lines, byDate...)
 		}
@@ -224,8 +244,8 @@ func (w statementWriter) settlement(s *organizer.Statement) StatementPart {
 	return part
 }
 
-// deduction describes a deduction. base is what its percentage is of.
-func (w statementWriter) deduction(d view.DeductionLine, base string) StatementLine {
+// deduction describes a deduction. date follows its name, and base is what its percentage is of.
+func (w statementWriter) deduction(d view.DeductionLine, date, base string) StatementLine {
 	var terms []string
 	if d.Bps != 0 {
 		terms = append(terms, percentText(d.Bps)+" of "+base)
@@ -236,7 +256,9 @@ func (w statementWriter) deduction(d view.DeductionLine, base string) StatementL
 	if d.FixedMinor != 0 && len(terms) > 0 {
 		terms = append(terms, locale.English.Money(w.money(d.FixedMinor)))
 	}
-	return w.amount(strings.TrimSuffix(d.Name+": "+strings.Join(terms, " + "), ": "), d.AmountMinor)
+	line := w.amount(strings.TrimSuffix(d.Name+date+": "+strings.Join(terms, " + "), ": "), d.AmountMinor)
+	line.name = d.Name
+	return line
 }
 
 func (w statementWriter) imported(sold view.Imported) StatementPart {
@@ -290,7 +312,7 @@ func house(s *view.Statement) StatementPart {
 func holds(s *view.Statement) StatementPart {
 	part := StatementPart{Title: "Holds", Columns: []string{"Held", "Issued", "Released"}}
 	for _, h := range s.Holds {
-		part.Lines = append(part.Lines, StatementLine{Text: h.Name, Cells: []any{h.Held, h.Issued, h.Released}})
+		part.Lines = append(part.Lines, StatementLine{Text: h.Name, name: h.Name, Cells: []any{h.Held, h.Issued, h.Released}})
 	}
 	return part
 }

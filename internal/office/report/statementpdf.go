@@ -27,34 +27,37 @@ var (
 )
 
 // StatementPDF returns a statement on A4 pages. That of several dates has the sum first, and then each date on a new page.
-func StatementPDF(s *organizer.Statement) []byte {
-	p := statementPrinter{Document: pdf.New(pdf.PageWidth, pdf.PageHeight), statement: s}
+func StatementPDF(s *organizer.Statement, l *locale.Locale) []byte {
+	l = l.ForStaff()
+	p := statementPrinter{Document: pdf.New(pdf.PageWidth, pdf.PageHeight), statement: s, language: l}
 	if len(s.Dates) > 1 {
 		p.print(s, fmt.Sprintf("All %d dates", len(s.Dates)))
 	}
 	for i := range s.Dates {
 		p.print(ofDate(s, i), DateLabel(&s.Dates[i]))
 	}
-	file, _ := p.Finish("Settlement statement: "+s.Title, "en")
+	file, _ := p.Finish(l.Translate("Settlement statement")+": "+s.Title, l.Tag)
 	return file
 }
 
 type statementPrinter struct {
 	*pdf.Document
 	statement *organizer.Statement
+	language  *locale.Locale
 	subject   string // the dates that the current pages are about
 	y         float64
 	page      int
 }
 
 func (p *statementPrinter) print(s *organizer.Statement, subject string) {
-	p.subject = subject
+	p.subject = p.language.Translate(subject)
 	p.beginPage()
 	for _, part := range StatementParts(s) {
-		p.printPart(part)
+		p.printPart(part.In(p.language))
 	}
 	p.makeRoom(40)
-	p.Text(pageMargin, p.y+8, textWidth, pdf.Style{Size: 8, Colour: muted, Lines: 3}, strings.Join(StatementNotes(s), " "))
+	notes := p.language.Translate(strings.Join(StatementNotes(s), " "))
+	p.Text(pageMargin, p.y+8, textWidth, pdf.Style{Size: 8, Colour: muted, Lines: 3}, notes)
 	p.EndPage()
 }
 
@@ -65,8 +68,9 @@ func (p *statementPrinter) beginPage() {
 	if s.Test {
 		footer = append(footer, "test mode: no real payments")
 	}
-	p.Text(pageMargin, pageBottom+14, textWidth, pdf.Style{Size: 8, Colour: muted}, strings.Join(footer, " · "))
-	p.y = p.Text(pageMargin, pageMargin-8, textWidth, pdf.Style{Size: 9, Colour: muted}, strings.TrimSuffix("Settlement statement · "+s.Seller, " · "))
+	p.Text(pageMargin, pageBottom+14, textWidth, pdf.Style{Size: 8, Colour: muted}, p.language.Translate(strings.Join(footer, " · ")))
+	heading := strings.TrimSuffix(p.language.Translate("Settlement statement")+" · "+s.Seller, " · ")
+	p.y = p.Text(pageMargin, pageMargin-8, textWidth, pdf.Style{Size: 9, Colour: muted}, heading)
 	p.y = p.Text(pageMargin, p.y+1, textWidth, pdf.Style{Size: 16, Bold: true, Colour: ink, Lines: 2}, s.Title)
 	p.y = p.Text(pageMargin, p.y+1, textWidth, pdf.Style{Size: 11, Colour: ink, Lines: 2}, p.subject)
 }
@@ -100,7 +104,7 @@ func (p *statementPrinter) printPart(part StatementPart) {
 		if line.IsSubtotal {
 			p.Fill(pageMargin, p.y, textWidth, 0.5, rule)
 		}
-		p.row(line.Text, line.Texts(len(part.Columns)), pdf.Style{Size: 8.5, Bold: line.IsSubtotal, Colour: ink})
+		p.row(line.Text, line.Texts(len(part.Columns), p.language), pdf.Style{Size: 8.5, Bold: line.IsSubtotal, Colour: ink})
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 var readers = flag.Bool("readers", false, "also read the PDFs with Debian's poppler-utils")
@@ -27,8 +28,8 @@ func longStatement(capacity int) *organizer.Statement {
 
 func TestThePDFHasEveryLineOfAStatement(t *testing.T) {
 	s := longStatement(2400)
-	file := StatementPDF(s)
-	if !bytes.Equal(file, StatementPDF(s)) || bytes.Equal(file, StatementPDF(longStatement(4200))) {
+	file := StatementPDF(s, locale.English)
+	if !bytes.Equal(file, StatementPDF(s, locale.English)) || bytes.Equal(file, StatementPDF(longStatement(4200), locale.English)) {
 		t.Error("the PDF must change with a figure, and only then")
 	}
 	if !*readers {
@@ -44,7 +45,7 @@ func TestThePDFHasEveryLineOfAStatement(t *testing.T) {
 	rest := words(string(out))
 	for _, part := range StatementParts(s) {
 		for _, line := range part.Lines {
-			want := words(line.Text + " " + strings.Join(line.Texts(len(part.Columns)), " "))
+			want := words(line.Text + " " + strings.Join(line.Texts(len(part.Columns), locale.English), " "))
 			var found bool
 			if _, rest, found = strings.Cut(rest, want); !found {
 				t.Fatalf("%q is not at its place in:\n%s", want, out)

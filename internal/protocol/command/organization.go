@@ -39,6 +39,7 @@ func (c *PutProfile) Validate() error {
 		validText("legal_notice_url", p.LegalNoticeURL, 0, organization.URLBytesMax),
 		validText("privacy_url", p.PrivacyURL, 0, organization.URLBytesMax),
 		validText("terms_url", p.TermsURL, 0, organization.URLBytesMax),
+		validText("language", p.Language, 0, holdfast.NameBytesMax),
 		validText("logo", p.Logo.Hash, 0, holdfast.NameBytesMax),
 		inRange("logo", p.Logo.Ink, organization.AnyInk, organization.LightInk),
 		inRange("logo", len(c.Logo), 0, organization.LogoBytesMax),

@@ -30,6 +30,9 @@ type Profile struct {
 	Logo Logo `cbor:"11,keyasint,omitzero" audit:"-"`
 
 	Defaults Defaults `cbor:"12,keyasint,omitzero"`
+
+	// Language is that of documents whose reader has chosen none, such as de. If it is empty, the site's applies.
+	Language string `cbor:"13,keyasint,omitzero"`
 }
 
 // Defaults are what the organization's new events get. Each text is written as in an event file, and may be empty.

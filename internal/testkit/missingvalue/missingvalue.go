@@ -14,8 +14,8 @@ import (
 )
 
 // Pattern matches a missing value. It is valid in Go and in JavaScript. Braces after a slash are part of a route.
-// Plural-Forms is in the header of a translation catalogue, which gettext returns for an empty text.
-const Pattern = `\b(undefined|null|NaN|Invalid Date)\b|\[object \w|<no value>|<nil>|%!\w?\(|(^|[^/{])\{[A-Za-z]\w*\}|Plural-Forms:`
+// Go prints pointers and maps with 0x, &{ and map[. Plural-Forms is in the header of a translation catalogue, which gettext returns for an empty text.
+const Pattern = `\b(undefined|null|NaN|Invalid Date)\b|\[object \w|<no value>|<nil>|%!\w?\(|(^|[^/{])\{\w+\}|\b0x[0-9a-f]{10,12}\b|&\{|\bmap\[|Plural-Forms:`
 
 var (
 	// Attributes lists the HTML attributes that people see or hear.
@@ -25,7 +25,7 @@ var (
 
 	pattern = regexp.MustCompile(Pattern)
 	// Every match has one of these hints. They are much faster to search for than the pattern.
-	hints = []string{"undefined", "null", "NaN", "Invalid Date", "[object", "<n", "%!", "{", "Plural-Forms"}
+	hints = []string{"undefined", "null", "NaN", "Invalid Date", "[object", "<n", "%!", "{", "0x", "map[", "Plural-Forms"}
 )
 
 // Find returns the first line of a document's text that lacks a value, or "". It reads plain text, HTML, holdfast's own

@@ -14,7 +14,8 @@ func TestFindReadsEveryKindOfDocument(t *testing.T) {
 		"Reserved: undefined.": true, "Row null": true, "Total €NaN": true, "Seat [object Object]": true,
 		"From Invalid Date": true, "Hello <no value>": true, "Reason: <nil>": true, "%!d(string=2) seats": true,
 		"Paid%!(EXTRA int=1)": true, "{Available} verfügbar": true, "Total: {total}": true,
-		"Language: de Plural-Forms: nplurals=2;": true,
+		"Language: de Plural-Forms: nplurals=2;": true, "Gesperrt: {1}.": true, "By 0xc000123456": true,
+		"Paid: &{1200 eur}": true, "Seats map[A:1]": true,
 
 		"Save 20%!": false, "Bestellung annulliert": false, "GET /e/{event}": false,
 	} {

@@ -3,10 +3,11 @@ import { startCamera } from "./camera.js";
 import { findCode } from "./code.js";
 import { Door } from "./door.js";
 import { listenToHandScanner } from "./handscanner.js";
+import { count, dateLanguage, t } from "../static/texts.js";
 
 const $ = (selector) => document.querySelector(selector);
-const verdicts = { ...JSON.parse(document.body.dataset.verdicts), error: { Title: "Not checked" },
-  signed_out: { Title: "Not checked", Advice: "You are signed out. Sign in again, or use another scanner." } };
+const verdicts = { ...JSON.parse(document.body.dataset.verdicts), error: { Title: t('Not checked') },
+  signed_out: { Title: t('Not checked'), Advice: t('You are signed out. Sign in again, or use another scanner.') } };
 const door = new Door(document.body.dataset.event);
 const started = door.start();
 
@@ -15,10 +16,15 @@ const tones = { welcome: "good", goodbye: "out", already_in: "warn", not_in: "wa
 const toneOf = (verdict) => tones[verdict] ?? "bad";
 const titleOf = (verdict) => verdicts[verdict]?.Title ?? verdict;
 const join = (...parts) => parts.filter(Boolean).join(" · ");
-const count = (n) => n.toLocaleString("en");
+
+// The API and the offline list are in English. The page has the translations of their messages.
+const messages = JSON.parse(document.body.dataset.messages);
+const inOwnWords = (message) => messages[message] ?? message;
+const seatName = (label) => label?.replace(/, row (.+), seat ([^,]+)$/, (_, row, seat) => t(', row {row}, seat {seat}', { row, seat }));
+
 function clock(time) {
   const at = new Date(time), today = at.toDateString() === new Date(door.now()).toDateString();
-  return at.toLocaleString("en-GB", { hour: "2-digit", minute: "2-digit", ...!today && { day: "numeric", month: "short" } });
+  return at.toLocaleString(dateLanguage, { hour: "2-digit", minute: "2-digit", ...!today && { day: "numeric", month: "short" } });
 }
 
 // Scanning
@@ -29,7 +35,7 @@ let queue = started, fading;
 function check(shown, out = $("#out").checked, add_ons = $("#add-ons").checked) {
   const settings = { door: doorName(), entrance: entranceID(), out, add_ons };
   return queue = queue.then(async () => {
-    show("idle", "Checking…");
+    show("idle", t('Checking…'));
     showVerdict(await door.scan(shown, settings));
   }).catch((error) => {
     show("bad", titleOf("error"), "", String(error));
@@ -47,25 +53,25 @@ function doorName() {
 }
 
 function showVerdict({ answer }) {
-  let detail = answer.verdict === "error" ? answer.message : verdicts[answer.verdict]?.Advice;
+  let detail = answer.verdict === "error" ? inOwnWords(answer.message) : verdicts[answer.verdict]?.Advice;
   if (answer.verdict === "already_in" && answer.other_door) {
-    detail = `Checked in at ${answer.other_door}, ${clock(answer.other_at)}`;
+    detail = t('Checked in at {door}, {time}', { door: answer.other_door, time: clock(answer.other_at) });
   } else if (answer.verdict === "welcome" && answer.unlisted) {
-    detail = "Newer than the offline list";
+    detail = t('Newer than the offline list');
   } else if (answer.verdict === "unknown" && answer.unlisted) {
-    detail = `Not on the offline list. ${detail}`;
+    detail = `${t('Not on the offline list.')} ${detail}`;
   }
   const unpaid = answer.verdict === "welcome" && answer.invoice_open;
-  if (unpaid) detail = "The guest may enter. Tell the box office.";
-  let title = unpaid ? "Welcome, invoice not paid" : titleOf(answer.verdict);
+  if (unpaid) detail = t('The guest may enter. Tell the box office.');
+  let title = unpaid ? t('Welcome, invoice not paid') : titleOf(answer.verdict);
   const checkID = answer.check_id || answer.offline && answer.verdict === "welcome" && door.list?.personalized && !$("#add-ons").checked;
   if (checkID) {
-    title = answer.holder ? `Check ID: ${answer.holder}` : "Check ID against the printed name";
-    if (unpaid) detail = "The order is not paid yet. Tell the box office.";
+    title = answer.holder ? t('Check ID: {name}', { name: answer.holder }) : t('Check ID against the printed name');
+    if (unpaid) detail = t('The order is not paid yet. Tell the box office.');
   }
   const tone = unpaid || checkID ? "warn" : toneOf(answer.verdict);
-  show(tone, title, join(answer.season && "Season ticket", answer.category, answer.seat, answer.price_type),
-    join(detail || answer.ticket, answer.offline && "offline"));
+  show(tone, title, join(answer.season && t('Season ticket'), answer.category, seatName(answer.seat), answer.price_type),
+    join(detail || answer.ticket, answer.offline && t('offline')));
   speak();
   signal(tone);
   // A green screen must not still be there for the next guest.
@@ -73,8 +79,8 @@ function showVerdict({ answer }) {
 }
 
 function showReady() {
-  show("idle", $("#out").checked ? "Scanning out" : "Ready", "",
-    $("#door").selectedOptions?.[0].dataset.takes || `Scan ${$("#add-ons").checked ? "an add-on" : "a ticket"}.`);
+  show("idle", $("#out").checked ? t('Scanning out') : t('Ready'), "",
+    $("#door").selectedOptions?.[0].dataset.takes || ($("#add-ons").checked ? t('Scan an add-on.') : t('Scan a ticket.')));
 }
 
 function show(tone, title, seat = "", detail = "") {
@@ -129,8 +135,8 @@ async function openCamera() {
     remember("camera", true);
   } catch (error) {
     $("#camera-note").textContent = error.name === "NotAllowedError"
-      ? "The camera is blocked. Allow it in the browser's settings for this site."
-      : "The camera could not start. A handheld scanner and the search still work.";
+      ? t('The camera is blocked. Allow it in the browser\'s settings for this site.')
+      : t('The camera could not start. A handheld scanner and the search still work.');
   }
   $("#camera-start").disabled = false;
 }
@@ -184,20 +190,21 @@ $("#search").onsubmit = async (event) => {
     return check({ codes: [text] });
   }
   const note = $("#guests [role=status]");
-  [$("#guests").hidden, note.textContent] = [false, "Searching…"];
+  [$("#guests").hidden, note.textContent] = [false, t('Searching…')];
   fill("#guests", []);
   const { guests = [], more, offline, error } = await door.find(text);
   if (text !== $("#text").value) return;
-  note.textContent = error?.message ?? join(guests.length ? `Tickets found: ${count(guests.length)}` : "No ticket was found",
-    more && "More guests match: type more of the name", offline && "While offline, search by order code");
-  fill("#guests", guests.map((t) => {
-    const state = t.door ? `Checked in at ${t.door}, ${clock(t.since * 1000)}` : t.refusal && titleOf(t.refusal);
-    const action = t.door ? "Scan out" : !t.refusal && "Check in";
-    return row(t.door ? "warn" : t.refusal ? "bad" : "idle", join(t.name, t.ticket),
-      join(t.season && "Season ticket", t.category, t.seat, t.price_type, t.transferred_version && "Transferred or reissued", state), action, async ({ target }) => {
+  note.textContent = inOwnWords(error?.message) ?? join(guests.length ? t('Tickets found: {n}', { n: count(guests.length) }) : t('No ticket was found'),
+    more && t('More guests match: type more of the name'), offline && t('While offline, search by order code'));
+  fill("#guests", guests.map((guest) => {
+    const state = guest.door ? t('Checked in at {door}, {time}', { door: guest.door, time: clock(guest.since * 1000) })
+      : guest.refusal && titleOf(guest.refusal);
+    const action = guest.door ? t('Scan out') : !guest.refusal && t('Check in');
+    return row(guest.door ? "warn" : guest.refusal ? "bad" : "idle", join(guest.name, guest.ticket),
+      join(guest.season && t('Season ticket'), guest.category, seatName(guest.seat), guest.price_type, guest.transferred_version && t('Transferred or reissued'), state), action, async ({ target }) => {
         target.disabled = true;
         // Like a scan, it uses up an add-on only at a door for add-ons.
-        await check({ ticket: t.ticket }, Boolean(t.door), t.door ? Boolean(t.add_on) : undefined);
+        await check({ ticket: guest.ticket }, Boolean(guest.door), guest.door ? Boolean(guest.add_on) : undefined);
         target.closest("li").remove();
         if (!$("#guests li")) closeGuests();
         $("#result").scrollIntoView({ block: "nearest" });
@@ -213,9 +220,9 @@ $("#guests-close").onclick = closeGuests;
 
 function render() {
   const { state, waiting, attendance, list } = door;
-  const label = { starting: "Starting", online: "Online", offline: "Offline", "signed-out": "Signed out" }[state];
+  const label = { starting: t('Starting'), online: t('Online'), offline: t('Offline'), "signed-out": t('Signed out') }[state];
   const unsent = waiting.filter((scan) => scan.todo === "send" || scan.undone).length;
-  $("#network").textContent = join(label, unsent > 0 && `${count(unsent)} to send`);
+  $("#network").textContent = join(label, unsent > 0 && t('{n} to send', { n: count(unsent) }));
   if (state !== "starting" && $("#spoken-network").textContent !== label) $("#spoken-network").textContent = label;
   $("#network").dataset.tone = { starting: "idle", online: "good" }[state] ?? "warn";
   $("#signed-out").hidden = !door.isSignedOut;
@@ -228,16 +235,17 @@ function render() {
   $("#no-signatures").hidden = !isSecureContext || !list || door.keys !== null;
   const today = attendance?.days?.find((day) => day.today);
   $("#inside").textContent = attendance && state === "online"
-    ? join(today?.name, `${count(attendance.inside)} of ${count((today ?? attendance).tickets)} inside`) : "";
-  if (list) $("#list-state").textContent = `Offline list: ${count(list.tickets.length)} tickets, from ${clock(list.at)}.`;
+    ? join(today?.name, t('{n} of {all} inside', { n: count(attendance.inside), all: count((today ?? attendance).tickets) })) : "";
+  if (list) $("#list-state").textContent = t('Offline list: {n} tickets, from {time}.', { n: count(list.tickets.length), time: clock(list.at) });
 
   fill("#recent", door.scans.slice(-10).reverse().map((scan) => {
-    const { verdict, ticket, seat } = scan.answer, tone = scan.undone ? "idle" : toneOf(verdict);
-    const item = row(tone, join(scan.undone ? "Undone" : titleOf(verdict), ticket),
-      join(clock(scan.at), seat, scan.todo === "send" && "not sent yet"), (tone === "good" || tone === "out") && "Undo",
+    const seat = seatName(scan.answer.seat);
+    const { verdict, ticket } = scan.answer, tone = scan.undone ? "idle" : toneOf(verdict);
+    const item = row(tone, join(scan.undone ? t('Undone') : titleOf(verdict), ticket),
+      join(clock(scan.at), seat, scan.todo === "send" && t('not sent yet')), (tone === "good" || tone === "out") && t('Undo'),
       () => {
         door.undo(scan);
-        show("idle", "Undone", seat, ticket);
+        show("idle", t('Undone'), seat, ticket);
         speak();
       });
     item.dataset.scan = scan.request.id;
@@ -248,11 +256,13 @@ function render() {
   $("#conflicts").hidden = door.conflicts.length + unrecorded.length === 0;
   $("#conflicts span").textContent = count((attendance?.conflicts ?? 0) + unrecorded.length);
   fill("#conflicts", [
-    ...unrecorded.map((scan) => row("bad", `${scan.answer.ticket} was not recorded`, join(clock(scan.at), scan.problem))),
+    ...unrecorded.map((scan) => row("bad", t('{ticket} was not recorded', { ticket: scan.answer.ticket }), join(clock(scan.at), inOwnWords(scan.problem)))),
     ...door.conflicts.map((c) => c.other_door
-      ? row("warn", `${c.ticket} entered twice`,
-        join(`${c.other_door}, ${clock(c.other_at)} and ${c.door}, ${clock(c.at)}`, c.seat))
-      : row("bad", `${c.ticket} entered offline`, join(c.message, `${c.door}, ${clock(c.at)}`, c.seat))),
+      ? row("warn", t('{ticket} entered twice', { ticket: c.ticket }),
+        join(t('{first} and {second}', { first: `${c.other_door}, ${clock(c.other_at)}`, second: `${c.door}, ${clock(c.at)}` }),
+          seatName(c.seat)))
+      : row("bad", t('{ticket} entered offline', { ticket: c.ticket }),
+        join(inOwnWords(c.message), `${c.door}, ${clock(c.at)}`, seatName(c.seat)))),
   ]);
 }
 
@@ -269,7 +279,7 @@ function remember(name, value) {
 
 $("#door").value = remember("door") ?? $("#door").value;
 if ($("#door").selectedIndex < 0) { // the entrance is gone, or was one of another event
-  if ($("#door [data-takes]")) $("#door").prepend(new Option("Choose…"));
+  if ($("#door [data-takes]")) $("#door").prepend(new Option(t('Choose…')));
   $("#door").selectedIndex = 0;
 }
 $("#door").onchange = () => {

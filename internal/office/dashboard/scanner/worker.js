@@ -3,8 +3,8 @@
 const page = self.registration.scope;
 const folder = new URL(".", location).href;
 const files = ["scanner.css", "scanner.js", "door.js", "verdict.js", "code.js", "camera.js", "handscanner.js",
-  "earlykeys.js", "timeout.js", "zxing-3.1.8.js", "zxing-3.1.8.wasm"];
-const addresses = [page, ...files.map((name) => folder + name)];
+  "earlykeys.js", "timeout.js", "../static/texts.js", "zxing-3.1.8.js", "zxing-3.1.8.wasm"];
+const addresses = [page, ...files.map((name) => new URL(name, folder).href)];
 const waitMs = 3000; // a venue's network more often hangs than fails
 
 self.addEventListener("install", (event) => {

@@ -1,5 +1,6 @@
 // Keeps the page about the doors up to date.
 import { timeout } from "../scanner/timeout.js";
+import { t } from "./texts.js";
 
 const fresh = document.getElementById("fresh");
 const freshText = fresh.textContent;
@@ -10,6 +11,6 @@ for (;;) {
   const next = new DOMParser().parseFromString(html, "text/html").getElementById("door");
   const shown = document.getElementById("door");
   if (next && !next.isEqualNode(shown)) shown.replaceWith(next);
-  fresh.textContent = next ? freshText : "No connection: figures may be out of date";
+  fresh.textContent = next ? freshText : t('No connection: figures may be out of date');
   fresh.className = next ? "pill good" : "pill bad";
 }

@@ -1,5 +1,6 @@
 // Checks a file of sold tickets with a dry run after every change of the form, starts its import, and follows the jobs of the show.
-import { count, encode, get, post } from "./upload.js";
+import { encode, get, post } from "./upload.js";
+import { count, dateLanguage, language, t, translate } from "./texts.js";
 
 const $ = (selector) => document.querySelector(selector);
 const form = $("#import-form"), fields = form.elements;
@@ -33,7 +34,7 @@ function ask(id, names = [], choices, answers = {}) {
     const list = element("select", {}, $(choices).content.cloneNode(true));
     list.dataset.field = name;
     if (!names.includes(name) && [...list.options].some(({ value }) => value === answers[name])) list.value = answers[name];
-    $(id).append(element("label", {}, name || "(no name)", list));
+    $(id).append(element("label", {}, name || t('(no name)'), list));
     $(id).hidden = false;
   }
 }
@@ -45,18 +46,46 @@ function showColumns({ headings, columns = {}, undecided_fields: undecided = [] 
   for (const list of $("#columns").querySelectorAll("select")) {
     const field = list.dataset.field;
     if (!isNew && !undecided.includes(field)) continue;
-    list.replaceChildren(...undecided.includes(field) ? [new Option("Choose…", "?")] : [],
-      new Option("(none)", ""), ...headings.filter(Boolean).map((heading) => new Option(heading)));
+    list.replaceChildren(...undecided.includes(field) ? [new Option(t('Choose…'), "?")] : [],
+      new Option(t('(none)'), ""), ...headings.filter(Boolean).map((heading) => new Option(heading)));
     if (columns[field] && !undecided.includes(field)) list.value = columns[field];
   }
   $("#columns").hidden = false;
 }
 
 function showChanges(changes, shown = CHANGES_PER_CLICK) {
-  fillTable("#changes", ["Line", "Person", "Seat", "What happens"], changes.slice(0, shown).map((change) =>
+  fillTable("#changes", [t('Line'), t('Person'), t('Seat'), t('What happens')], changes.slice(0, shown).map((change) =>
     [count(change.line), [change.name, change.email].filter(Boolean).join(", ") || (change.id ?? ""), `${change.event}: ${change.seat}`, change.text]));
-  Object.assign($("#more"), { hidden: shown >= changes.length, textContent: `Show more of the ${count(changes.length)} changes`,
+  Object.assign($("#more"), { hidden: shown >= changes.length, textContent: t('Show more of the {n} changes', { n: count(changes.length) }),
     onclick: () => showChanges(changes, 4 * shown) });
+}
+
+/**
+ * @param {boolean | undefined} isConflict
+ * @param {string} ticket its holder and id; may be empty
+ * @returns {string}
+ */
+function problemTitle(isConflict, ticket) {
+  if (!ticket) return isConflict ? t('Conflict') : t('Problem');
+  return isConflict ? t('Conflict with {ticket}', { ticket }) : t('Problem with {ticket}', { ticket });
+}
+
+/**
+ * inOwnLanguage translates the texts of a result, which the API writes in English.
+ * @param {Record<string, any>} result of a dry run, or a job
+ * @returns {Promise<Record<string, any>>} the same result
+ */
+async function inOwnLanguage(result) {
+  /** @type {(key: string, all?: Record<string, any>[]) => [Record<string, any>, string][]} */
+  const field = (key, all = []) => all.map((object) => [object, key]);
+  const places = [[result, "confirmation"], ...Object.keys(result.warnings ?? []).map((i) => [result.warnings, i]),
+    ...field("message", result.problems), ...field("message", result.undo?.problems),
+    ...field("label", result.dates), ...field("label", result.undo?.dates),
+    ...field("text", result.changes), ...field("seat", result.changes?.slice(0, CHANGES_PER_CLICK)),
+  ].filter(([object, key]) => object[key]);
+  const texts = await translate(places.map(([object, key]) => object[key]));
+  places.forEach(([object, key], i) => { object[key] = texts[i]; });
+  return result;
 }
 
 /**
@@ -64,42 +93,44 @@ function showChanges(changes, shown = CHANGES_PER_CLICK) {
  * @returns {string[][]} the rows of a table
  */
 const problemRows = (problems = []) => problems.map(({ line, id, name, message, conflict }) =>
-  [count(line), `${conflict ? "Conflict" : "Problem"}${id || name ? ` with ${[name, id].filter(Boolean).join(", ")}` : ""}: ${message}`]);
+  [count(line), `${problemTitle(conflict, [name, id].filter(Boolean).join(", "))}: ${message}`]);
 
 /** @param {Record<string, any>} [undo] what undoing an import does, or has done */
 function showUndo(undo) {
   $("#undone").hidden = !undo;
   if (!undo) return;
-  const figures = { "Valid again": "added", "Changed back": "changed", "Cancelled": "cancelled", "Check-ins taken back": "checked_in" };
-  fillTable("#undo-counts", ["Tickets and add-ons", "Quantity"], Object.entries({ ...figures, "Stay as they are": "conflict_count" })
+  const figures = { [t('Valid again')]: "added", [t('Changed back')]: "changed", [t('Cancelled')]: "cancelled",
+    [t('Check-ins taken back')]: "checked_in" };
+  fillTable("#undo-counts", [t('Tickets and add-ons'), t('Quantity')], Object.entries({ ...figures, [t('Stay as they are')]: "conflict_count" })
     .filter(([, field]) => undo[field] > 0).map(([text, field]) => [text, count(undo[field])]));
-  fillTable("#undo-dates", ["Date", ...Object.keys(figures)],
+  fillTable("#undo-dates", [t('Date'), ...Object.keys(figures)],
     undo.dates.map((date) => [date.label || date.event, ...Object.values(figures).map((field) => count(date[field]))]));
-  fillTable("#undo-problems", ["Line", "Why it stays as it is"], problemRows(undo.problems));
+  fillTable("#undo-problems", [t('Line'), t('Why it stays as it is')], problemRows(undo.problems));
 }
 
 // show takes the result of a dry run, or a job.
 function show(result, title) {
-  const amount = (minor) => new Intl.NumberFormat("en", { style: "currency", currency: result.currency }).format(minor / 10 ** result.decimals);
+  const amount = (minor) => new Intl.NumberFormat(language, { style: "currency", currency: result.currency }).format(minor / 10 ** result.decimals);
   $("#result h2").textContent = title;
-  fillTable("#counts", ["Tickets and add-ons", "Quantity"], [["New", result.added],
-    ["… of which suspended: they do not enter", result.suspended], ["… of which without a code: they get one by email", result.without_code],
-    ["Changed", result.changed], ["Cancelled", result.cancelled], ["Checked in", result.checked_in], ["Unchanged", result.unchanged],
-    ["Skipped: tests, cancelled before, or left out", result.skipped], ["Conflicts", result.conflict_count],
-    ["Problems", result.problem_count]].filter(([, n], i) => n > 0 || i === 0 && n === 0).map(([text, n]) => [text, count(n)]));
+  fillTable("#counts", [t('Tickets and add-ons'), t('Quantity')], [[t('New'), result.added],
+    [t('… of which suspended: they do not enter'), result.suspended], [t('… of which without a code: they get one by email'), result.without_code],
+    [t('Changed'), result.changed], [t('Cancelled'), result.cancelled], [t('Checked in'), result.checked_in], [t('Unchanged'), result.unchanged],
+    [t('Skipped: tests, cancelled before, or left out'), result.skipped], [t('Conflicts'), result.conflict_count],
+    [t('Problems'), result.problem_count]].filter(([, n], i) => n > 0 || i === 0 && n === 0).map(([text, n]) => [text, count(n)]));
   const hasSums = Boolean(result.currency);
-  fillTable("#dates", ["Date", "New", "Changed", "Cancelled", "Checked in", ...hasSums ? ["Tickets", "Add-ons", "Sold for"] : []],
+  fillTable("#dates", [t('Date'), t('New'), t('Changed'), t('Cancelled'), t('Checked in'), ...hasSums ? [t('Tickets'), t('Add-ons'), t('Sold for')] : []],
     result.dates.map((date) => [date.label || date.event, ...[date.added, date.changed, date.cancelled, date.checked_in].map(count),
       ...hasSums ? [count(date.tickets), count(date.add_ons), amount(date.amount_minor)] : []]));
-  $("#unused").textContent = result.unused_columns ? `Columns that are not used: ${result.unused_columns.join(", ")}.` : "";
+  $("#unused").textContent = result.unused_columns ? t('Columns that are not used: {names}.', { names: result.unused_columns.join(", ") }) : "";
   $("#warnings").replaceChildren(...(result.warnings ?? []).map((text) => element("p", { className: "notice warn" }, text)));
   const share = result.remembered?.allocation;
   $("#remembered").textContent = !result.remembered ? ""
-    : `The choices above are those of this seller's last import${share ? `, and the seller's share is “${share}”` : ""}. You can change them.`;
-  fillTable("#problems", ["Line", "Why it is left out"], problemRows(result.problems));
+    : share ? t('The choices above are those of this seller\'s last import, and the seller\'s share is “{share}”. You can change them.', { share })
+      : t('The choices above are those of this seller\'s last import. You can change them.');
+  fillTable("#problems", [t('Line'), t('Why it is left out')], problemRows(result.problems));
   showUndo(result.undo);
   showChanges(result.changes ?? []);
-  $("#confirmation span").textContent = result.confirmation ? `${result.confirmation} That is what I want.` : "";
+  $("#confirmation span").textContent = result.confirmation ? `${result.confirmation} ${t('That is what I want.')}` : "";
   $("#confirmation input").checked = false;
   $("#confirmation").hidden = !result.confirmation;
   $("#start").hidden = $("#see").hidden = true;
@@ -112,13 +143,13 @@ const offer = (textContent, onclick) => Object.assign($("#start"), { hidden: fal
 async function check() {
   const run = ++latest;
   $("#result").hidden = true;
-  say("Checking the file…");
+  say(t('Checking the file…'));
   try {
     const request = { data: await encode(fields.data, true), plan: await encode(fields.plan), source: fields.source.value.trim(),
       encoding: fields.encoding.value, allocation: fields.allocation?.value, email: fields.email.checked,
       columns: pairs("#columns"), products: pairs("#products"), statuses: pairs("#statuses"), check_ins: pairs("#check-ins"),
       quantities: fields.quantities.value, other_dates: fields.other_dates.value };
-    const result = await post("/imports", { ...request, dry_run: true });
+    const result = await inOwnLanguage(await post("/imports", { ...request, dry_run: true }));
     if (run !== latest) return;
     checked = { ...request, skip_problems: result.problem_count > 0 };
     showColumns(result);
@@ -129,12 +160,12 @@ async function check() {
     fields.quantities.value ||= remembered.quantities ?? "";
     if (result.asks_quantities || remembered.quantities) $("#quantities").hidden = false;
     if (result.asks_other_dates) $("#other-dates").hidden = false;
-    show(result, "What the import will do");
+    show(result, t('What the import will do'));
     const hasWork = result.added + result.changed + result.cancelled > 0;
-    if (hasWork) offer(result.problem_count > 0 ? "Import, without the lines that have problems" : "Import", start);
-    if (hasWork) say("The file is checked. Nothing has changed yet.");
-    else if (result.problem_count > 0) say("Nothing can be imported yet. Answer the questions above, or correct the file.", "notice warn");
-    else say("There is nothing to import.");
+    if (hasWork) offer(result.problem_count > 0 ? t('Import, without the lines that have problems') : t('Import'), start);
+    if (hasWork) say(t('The file is checked. Nothing has changed yet.'));
+    else if (result.problem_count > 0) say(t('Nothing can be imported yet. Answer the questions above, or correct the file.'), "notice warn");
+    else say(t('There is nothing to import.'));
   } catch (error) {
     if (run === latest) say(error.message, "notice bad");
   }
@@ -163,38 +194,42 @@ async function work(text, task) {
 async function follow(id) {
   for (;;) {
     const job = await get(`/imports/${id}`);
-    if (job.remaining === 0) return job;
+    if (job.remaining === 0) return inOwnLanguage(job);
     Object.assign($("progress"), { max: job.total, value: job.total - job.remaining });
-    say(`Tickets left: ${count(job.remaining)}. The work goes on if you close this page.`);
+    say(t('Tickets left: {n}. The work goes on if you close this page.', { n: count(job.remaining) }));
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 
+/** @type {Record<string, string>} */
+const STATES = { running: t('running'), done: t('done'), undoing: t('undoing'), undone: t('undone') };
+const stateOf = (job) => STATES[job.state] ?? job.state;
+
 function showJob(job) {
-  show(job, `The import is ${job.state}`);
+  show(job, t('The import is {state}', { state: stateOf(job) }));
   $("#see").hidden = false;
   $("#result h2").focus();
 }
 
 function start() {
   if (!$("#confirmation").hidden && !$("#confirmation input").checked) {
-    say("Nothing has changed yet. Confirm what the file takes away first.", "notice warn");
+    say(t('Nothing has changed yet. Confirm what the file takes away first.'), "notice warn");
     return $("#confirmation input").focus();
   }
   $("progress").scrollIntoView({ block: "center" });
-  return work("Sending the file…", async () => {
+  return work(t('Sending the file…'), async () => {
     let result;
     do result = await post("/imports", { ...checked, confirm: $("#confirmation input").checked });
     while (result.remaining > 0 && !result.import); // an earlier import is still running
     if (result.remaining > 0) return showJob(await follow(result.import));
-    showJob({ ...result, confirmation: "", state: "done" });
+    showJob(await inOwnLanguage({ ...result, confirmation: "", state: "done" }));
   });
 }
 
-const previewUndo = (job) => work("Checking what can be undone…", async () => {
-  const preview = await post(`/imports/${job.id}/undo`, { dry_run: true });
-  show({ dates: [], undo: preview.undo }, "What undoing takes back");
-  offer("Undo this import", () => work("Undoing…", async () => {
+const previewUndo = (job) => work(t('Checking what can be undone…'), async () => {
+  const preview = await inOwnLanguage(await post(`/imports/${job.id}/undo`, { dry_run: true }));
+  show({ dates: [], undo: preview.undo }, t('What undoing takes back'));
+  offer(t('Undo this import'), () => work(t('Undoing…'), async () => {
     await post(`/imports/${job.id}/undo`, {});
     showJob(await follow(job.id));
   }));
@@ -205,11 +240,11 @@ const previewUndo = (job) => work("Checking what can be undone…", async () => 
 async function listJobs() {
   const { items } = await get("/imports").catch(() => ({ items: [] }));
   const button = (text, onclick) => element("button", { className: "plain", onclick }, text);
-  fillTable("#jobs", ["Started", "Actions", "State", "New", "Changed", "Cancelled", "Conflicts", "Seller", "By"], items.map((job) =>
-    [new Date(job.started_at).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" }),
-      element("span", { className: "actions" }, button("Show", () => work("", async () => showJob(await follow(job.id)))),
-        ...job.can_undo ? [button("Undo…", () => previewUndo(job))] : []),
-      job.state, ...[job.added, job.changed, job.cancelled, job.conflict_count].map(count), job.source ?? "Not named", job.author ?? ""]));
+  fillTable("#jobs", [t('Started'), t('Actions'), t('State'), t('New'), t('Changed'), t('Cancelled'), t('Conflicts'), t('Seller'), t('By')], items.map((job) =>
+    [new Date(job.started_at).toLocaleString(dateLanguage, { dateStyle: "medium", timeStyle: "short" }),
+      element("span", { className: "actions" }, button(t('Show'), () => work("", async () => showJob(await follow(job.id)))),
+        ...job.can_undo ? [button(t('Undo…'), () => previewUndo(job))] : []),
+      stateOf(job), ...[job.added, job.changed, job.cancelled, job.conflict_count].map(count), job.source ?? t('Not named'), job.author ?? ""]));
   $("#history").hidden = items.length === 0;
   return items;
 }

@@ -1,5 +1,7 @@
 // Updates the page with the fragments that the server streams. Each message holds all changed fragments of one
 // revision.
+import { t } from "./texts.js";
+
 const status = document.querySelector("[data-stream]");
 const silenceMaxMs = 15000; // the server sends something at least every five seconds
 
@@ -7,7 +9,7 @@ function connect() {
   const stream = new EventSource(status.dataset.stream);
   let silence = setTimeout(reconnect, silenceMaxMs);
   function show(live) {
-    const text = live ? "Live" : "Reconnecting: figures may be out of date";
+    const text = live ? t('Live') : t('Reconnecting: figures may be out of date');
     if (status.textContent !== text) status.textContent = text; // a screen reader reads every write
     status.className = live ? "pill good" : "pill bad";
   }

@@ -3,6 +3,7 @@ import { ground, Konva, top, view } from "./plan-canvas.js";
 import { backdropKey, inStorage } from "./plan-draft.js";
 import { find, say } from "./plan-page.js";
 import { onChange, state, update } from "./plan-store.js";
+import { t } from "./texts.js";
 
 const panel = find("#plan-backdrop", HTMLElement);
 const adjusts = find("#plan-adjust", HTMLInputElement);
@@ -18,7 +19,7 @@ let content;
 /** Stores the image with its place. */
 async function keep() {
   const place = { ...image.position(), rotation: image.rotation(), scaleX: image.scaleX(), scaleY: image.scaleY() };
-  await inStorage((store) => store.put({ content, place }, backdropKey)).catch(() => say("This browser cannot keep the image.", true));
+  await inStorage((store) => store.put({ content, place }, backdropKey)).catch(() => say(t('This browser cannot keep the image.'), true));
 }
 
 /** @param {boolean} isOn the image lies on top, where it takes the pointer */
@@ -32,7 +33,7 @@ function adjust(isOn) {
 /** @param {ArrayBuffer | undefined} file */
 async function show(file) {
   const bitmap = file && await createImageBitmap(new Blob([file])).catch(() => {
-    throw new Error("This file is not an image that the browser can read. Save the floor plan as PNG or JPEG.");
+    throw new Error(t('This file is not an image that the browser can read. Save the floor plan as PNG or JPEG.'));
   });
   content = file;
   image.setAttrs({ image: bitmap, visible: Boolean(bitmap), width: bitmap?.width, height: bitmap?.height });
@@ -48,7 +49,7 @@ export async function setBackdrop(file) {
   image.setAttrs({ ...corner, rotation: 0, scaleX: factor, scaleY: factor });
   update({ selected: new Set() });
   adjust(true);
-  say("Drag the image's corners until its seats are as large as those of a block. Then add or select a block.");
+  say(t('Drag the image\'s corners until its seats are as large as those of a block. Then add or select a block.'));
   await keep();
 }
 

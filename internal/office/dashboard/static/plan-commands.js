@@ -5,6 +5,7 @@ import {
 } from "./plan-model.js";
 import { ask, find } from "./plan-page.js";
 import { edit, selectedItems, state } from "./plan-store.js";
+import { t } from "./texts.js";
 
 /** @typedef {import("./plan-model.js").Drawing} Drawing */
 /** @typedef {import("./plan-model.js").Item} Item */
@@ -57,16 +58,16 @@ function rectangle(width, height, radius = 0) {
 const PRESETS = {
   rows: { kind: "rows", name: "Block A", fields: { rows: 10, seats: "20" } },
   curve: { kind: "rows", name: "Block A", fields: { rows: 6, seats: "28-32", curve: 45 } },
-  corner: { kind: "rows", name: "Corner 1", turn: 45, fields: { rows: 10, seats: "6-24", curve: 80 } },
-  box: { kind: "rows", name: "Box 1", whole: true, fields: { rows: 2, seats: "4" } },
-  tables: { kind: "tables", name: "Tables", fields: { rows: 6, across: 3, seats: "8", firstRow: "Table 1" } },
-  standing: { kind: "standing", name: "Standing", capacity: 300, outline: rectangle(6000, 3000) },
-  stage: { kind: "shape", name: "Stage", outline: rectangle(5000, 1200) },
-  pitch: { kind: "shape", name: "Pitch", outline: rectangle(30000, 19000) },
-  rink: { kind: "shape", name: "Rink", outline: rectangle(20000, 10000, 2800) },
-  entrance: { kind: "shape", name: "Entrance", outline: rectangle(2800, 800), isSign: true },
+  corner: { kind: "rows", name: t('Corner 1'), turn: 45, fields: { rows: 10, seats: "6-24", curve: 80 } },
+  box: { kind: "rows", name: t('Box 1'), whole: true, fields: { rows: 2, seats: "4" } },
+  tables: { kind: "tables", name: t('Tables'), fields: { rows: 6, across: 3, seats: "8", firstRow: t('Table 1') } },
+  standing: { kind: "standing", name: t('Standing'), capacity: 300, outline: rectangle(6000, 3000) },
+  stage: { kind: "shape", name: t('Stage'), outline: rectangle(5000, 1200) },
+  pitch: { kind: "shape", name: t('Pitch'), outline: rectangle(30000, 19000) },
+  rink: { kind: "shape", name: t('Rink'), outline: rectangle(20000, 10000, 2800) },
+  entrance: { kind: "shape", name: t('Entrance'), outline: rectangle(2800, 800), isSign: true },
   bar: { kind: "shape", name: "Bar", outline: rectangle(1600, 800), isSign: true },
-  label: { kind: "shape", name: "Label", outline: rectangle(2800, 800), isSign: true },
+  label: { kind: "shape", name: t('Label'), outline: rectangle(2800, 800), isSign: true },
 };
 
 /**

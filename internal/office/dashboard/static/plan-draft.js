@@ -5,6 +5,7 @@
 import { opened } from "./plan-model.js";
 import { root, say, start } from "./plan-page.js";
 import { onChange, state, stored, update } from "./plan-store.js";
+import { t } from "./texts.js";
 
 const query = new URLSearchParams(location.search);
 const planKey = [root.dataset.organization ?? "", location.pathname, query.get("venue") ?? ""];
@@ -93,7 +94,7 @@ async function keepDraft() {
     await replaceDraft(drawing === stored ? undefined : { drawing, version, fixedTiers });
     kept = drawing;
   } catch {
-    say("This browser cannot keep a draft. Save before you leave the page.", true);
+    say(t('This browser cannot keep a draft. Save before you leave the page.'), true);
   }
 }
 
@@ -103,8 +104,8 @@ export async function restoreDraft() {
   if (draft) {
     kept = opened({ ...draft.drawing, byStage: draft.drawing.byStage && !start.orderIsFixed });
     update({ ...draft, drawing: kept });
-    if (draft.version === start.version) say("These are your unsaved changes. To drop them, choose File and Discard my changes.");
-    else say("These are your unsaved changes, but a colleague has saved this plan since. Under File, download or discard yours.", true);
+    if (draft.version === start.version) say(t('These are your unsaved changes. To drop them, choose File and Discard my changes.'));
+    else say(t('These are your unsaved changes, but a colleague has saved this plan since. Under File, download or discard yours.'), true);
   }
   let seen = state.drawing;
   onChange(() => {

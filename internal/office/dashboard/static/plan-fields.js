@@ -1,9 +1,10 @@
 // The inputs of the seating plan editor that show and change the selection.
 import { changed, editSelected, resize, transformSelected, turnSelected } from "./plan-commands.js";
 import { around, capacityOf, frameOf, freeName, MARKS, shift, TIER_SHIFT, tierOf, withItems } from "./plan-model.js";
-import { all, count, find } from "./plan-page.js";
+import { all, find } from "./plan-page.js";
 import { markSeats, renameSeats, selectedSeats, withSeatsChanged } from "./plan-seats.js";
 import { edit, onChange, selectedItems, state } from "./plan-store.js";
+import { count, plural, t } from "./texts.js";
 
 /** @typedef {import("./plan-model.js").Item} Item */
 /** @typedef {HTMLInputElement | HTMLSelectElement} Input */
@@ -65,11 +66,11 @@ function show() {
   }
   find("#plan-selection", HTMLElement).hidden = items.length + seats.length === 0;
   find("[data-do=spread]", HTMLElement).hidden = items.length < 3;
-  find("#plan-align", HTMLElement).textContent = items.length > 1 ? "Align with each other" : "Align with the stage";
+  find("#plan-align", HTMLElement).textContent = items.length > 1 ? t('Align with each other') : t('Align with the stage');
   find("#plan-selected", HTMLElement).textContent = headingOf(items, seats);
 
   const options = state.drawing.tiers.map(({ name }, i) => new Option(name, String(i + 1)));
-  if (options.length < TIERS_MAX) options.push(new Option("A new category…", NEW_TIER));
+  if (options.length < TIERS_MAX) options.push(new Option(t('A new category…'), NEW_TIER));
   if (String([...tierInput.options].map(({ text }) => text)) !== String(options.map(({ text }) => text))) tierInput.replaceChildren(...options);
   for (const input of inputs.filter((other) => other !== typingIn && !other.closest("[hidden]"))) {
     const values = new Set(seats.length ? seats.map((seat) => valueOfSeat(input, seat)) : items.flatMap((item) => valuesOf(input, item)));
@@ -86,9 +87,9 @@ function show() {
  */
 function headingOf(items, seats) {
   const taken = seats.filter(({ row, index }) => row.marks[index] & MARKS.taken).length;
-  if (seats.length) return `${count(seats.length)} ${seats.length === 1 ? "seat" : "seats"}${taken ? `, ${count(taken)} sold or in baskets` : ""}`;
+  if (seats.length) return plural(seats.length, 'seat', 'seats') + (taken ? ", " + t('{n} sold or in baskets', { n: count(taken) }) : "");
   const capacity = items.reduce((sum, item) => sum + capacityOf(item), 0);
-  return (items.length === 1 ? items[0].name || "Shape" : `${items.length} selected`) + (capacity ? ` · ${count(capacity)}` : "");
+  return (items.length === 1 ? items[0].name || t('Shape') : t('{n} selected', { n: items.length })) + (capacity ? ` · ${count(capacity)}` : "");
 }
 
 /** @param {string} value of the input for the price category */
@@ -96,7 +97,7 @@ async function setTier(value) {
   const { seats, selected, tool } = state;
   await edit((drawing) => {
     const tier = value === NEW_TIER ? drawing.tiers.length + 1 : Number(value);
-    const name = freeName(`Category ${tier}`, new Set(drawing.tiers.map((other) => other.name)));
+    const name = freeName(t('Category {tier}', { tier }), new Set(drawing.tiers.map((other) => other.name)));
     const next = value === NEW_TIER ? { ...drawing, tiers: [...drawing.tiers, { name }] } : drawing;
     /** @type {(marks: number) => number} */
     const withoutTier = (marks) => marks % (1 << TIER_SHIFT);

@@ -5,6 +5,7 @@ import { forgetDraft } from "./plan-draft.js";
 import { opened, withTiers } from "./plan-model.js";
 import { all, ask, find, form, say, start } from "./plan-page.js";
 import { edit, enqueue, state } from "./plan-store.js";
+import { t } from "./texts.js";
 
 /** @typedef {import("./plan-model.js").Drawing} Drawing */
 
@@ -39,7 +40,7 @@ async function replaceDrawing(source) {
   closeDialog();
   await edit(async (drawing) => {
     const answer = await ask("open", source);
-    if (answer.warnings) say(`Note: ${answer.warnings.join(". ")}.`);
+    if (answer.warnings) say(t('Note: {warnings}.', { warnings: answer.warnings.join(". ") }));
     state.seats = new Map();
     return opened(withFixedTiers(answer.drawing, drawing.tiers.slice(0, state.fixedTiers)));
   });
@@ -58,7 +59,7 @@ export function download() {
 
 /** Goes back to the stored plan, which a colleague may have changed. */
 export async function discard() {
-  if (!confirm("Discard your changes, and open the saved plan?")) return;
+  if (!confirm(t('Discard your changes, and open the saved plan?'))) return;
   await forgetDraft();
   location.reload();
 }
@@ -87,7 +88,7 @@ function showSaveDialog(html) {
   review.innerHTML = html;
   for (const part of all("#plan-dates, #plan-proceed")) part.hidden = html !== "";
   for (const link of all("#plan-review [data-discard]")) {
-    const button = Object.assign(document.createElement("button"), { type: "button", textContent: "Back to the drawing" });
+    const button = Object.assign(document.createElement("button"), { type: "button", textContent: t('Back to the drawing') });
     button.dataset.do = "close";
     link.replaceWith(button);
   }

@@ -1,5 +1,6 @@
 // The drawing of the seating plan editor, as package planeditor defines it, and the geometry of its items. A drawing is never
 // changed in place, so undo and the caches of the canvas can keep its parts. Lengths are in tenths of the plan's unit.
+import { t } from "./texts.js";
 
 /**
  * @typedef {object} Row
@@ -227,7 +228,7 @@ export function lostSeat(before, after) {
     const kept = new Set(next?.rows.flatMap((row) => row.seats.map((_, i) => termsOf(after, next, row, i))));
     for (const row of item.rows) {
       const lost = row.marks.findIndex((marks, i) => marks & MARKS.taken && !kept.has(termsOf(before, item, row, i)));
-      if (lost >= 0) return `${item.name}, row ${row.label}, seat ${row.seats[lost]}`;
+      if (lost >= 0) return t('{section}, row {row}, seat {seat}', { section: item.name, row: row.label, seat: row.seats[lost] });
     }
   }
   return undefined;

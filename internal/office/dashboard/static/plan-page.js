@@ -1,4 +1,5 @@
 // The elements of the seating plan editor's page, its messages, and its requests to the server.
+import { t } from "./texts.js";
 
 /** @typedef {import("./plan-model.js").Drawing} Drawing */
 /** @typedef {{text: string, refuses: boolean, items: number[], at: number[]}} Problem */
@@ -59,14 +60,6 @@ export function speak(text) {
 }
 
 /**
- * @param {number} n
- * @returns {string}
- */
-export function count(n) {
-  return n.toLocaleString("en");
-}
-
-/**
  * Sends the page's form with more fields. It throws an error with the server's refusal.
  * @param {string} action
  * @param {Record<string, string | Blob | Drawing>} fields
@@ -79,12 +72,12 @@ export async function ask(action, fields) {
     body.set(name, typeof value === "string" || value instanceof Blob ? value : JSON.stringify(value));
   }
   const response = await fetch(location.href, { method: "POST", body }).catch(() => {
-    throw new Error("The server did not answer. Your drawing is kept: try again.");
+    throw new Error(t('The server did not answer. Your drawing is kept: try again.'));
   });
   if (!response.headers.get("Content-Type")?.startsWith("application/json")) {
     const isSignedOut = response.status === 401 || response.status === 403;
-    throw new Error(isSignedOut ? "Your session has ended. Reload the page and sign in: your drawing is kept."
-      : `The server refused the request with status ${response.status}. Your drawing is kept: try again.`);
+    throw new Error(isSignedOut ? t('Your session has ended. Reload the page and sign in: your drawing is kept.')
+      : t('The server refused the request with status {status}. Your drawing is kept: try again.', { status: response.status }));
   }
   const answer = await response.json();
   if (!response.ok) throw new Error(answer.error);

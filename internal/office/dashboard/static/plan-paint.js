@@ -1,6 +1,7 @@
 // Paints one item of a seating plan. From afar a row is a line, and from near each seat has its number and its signs.
 import { boxAround, boxOf, frameOf, MARKS, middleOf, SEAT_PITCH, shift, tierOf, touch } from "./plan-model.js";
-import { count, root } from "./plan-page.js";
+import { root } from "./plan-page.js";
+import { count } from "./texts.js";
 
 /** @typedef {import("./plan-model.js").Item} Item */
 /** @typedef {import("./plan-model.js").Box} Box */

@@ -5,6 +5,7 @@ import { boxAround, MARKS, SEAT_PITCH, tierOf, touch, withItems } from "./plan-m
 import { speak } from "./plan-page.js";
 import { colours, figureOf } from "./plan-paint.js";
 import { edit, selectedItems, state, update } from "./plan-store.js";
+import { t } from "./texts.js";
 
 /** @typedef {import("./plan-model.js").Drawing} Drawing */
 /** @typedef {import("./plan-model.js").Item} Item */
@@ -241,7 +242,9 @@ function describe(seat) {
   const { item, row, index } = seat;
   const marks = /** @type {const} */ (["wheelchair", "companion", "restricted", "blocked", "taken"]).filter((name) => row.marks[index] & MARKS[name]);
   const tier = state.drawing.tiers[tierOf(item, row, index) - 1].name;
-  speak([item.name, row.label, `seat ${row.seats[index]}`, tier, ...marks, ...isSelected(seat) ? ["selected"] : []].join(", "));
+  const words = { wheelchair: t('wheelchair'), companion: t('companion'), restricted: t('restricted'), blocked: t('blocked'), taken: t('taken') };
+  speak([item.name, row.label, t('seat {number}', { number: row.seats[index] }), tier, ...marks.map((name) => words[name]),
+    ...isSelected(seat) ? [t('selected')] : []].join(", "));
   top.batchDraw();
 }
 

@@ -1,6 +1,7 @@
 // The state of the seating plan editor: the drawing with its history, the selection, and the server's report.
 import { lostSeat, opened } from "./plan-model.js";
 import { ask, root, say, sayError, start } from "./plan-page.js";
+import { t } from "./texts.js";
 
 /** @typedef {import("./plan-model.js").Drawing} Drawing */
 /** @typedef {import("./plan-model.js").Item} Item */
@@ -90,7 +91,7 @@ export function edit(change) {
     say("");
     const drawing = await change(state.drawing);
     const lost = lostSeat(state.drawing, drawing); // saving decides, but by then it may be many steps back
-    if (lost) say(`${lost} is sold or in a basket, so it must keep its row, number and price category. Undo brings it back.`, true);
+    if (lost) say(t('{lost} is sold or in a basket, so it must keep its row, number and price category. Undo brings it back.', { lost }), true);
     if (drawing === state.drawing) update();
     else update({ drawing, past: [...state.past.slice(-HISTORY_MAX), state.drawing], future: [] });
   });

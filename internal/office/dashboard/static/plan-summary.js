@@ -2,17 +2,18 @@
 import { container, fit } from "./plan-canvas.js";
 import { sellByStage } from "./plan-commands.js";
 import { boxAround, boxOf, capacityOf, usesTier, withTiers } from "./plan-model.js";
-import { all, count, find, root } from "./plan-page.js";
+import { all, find, root } from "./plan-page.js";
 import { colourOf } from "./plan-paint.js";
 import { selectSeatsOf } from "./plan-seats.js";
 import { edit, onChange, selectedItems, state, stored, update } from "./plan-store.js";
+import { count, t } from "./texts.js";
 
 /** @type {Record<string, string>} */
 const HINTS = {
-  arrange: "Click a block to change it, or drag a box around several. Hold Alt to drag without snapping.",
-  seats: "Click a seat, drag a box around several, or double-click for a row. Shift adds to the selection. "
-    + "Squares are accessible seats, a bar on top means a restricted view, a ring a sold seat, and grey a blocked one.",
-  pan: "Drag to move the view. The wheel zooms.",
+  arrange: t('Click a block to change it, or drag a box around several. Hold Alt to drag without snapping.'),
+  seats: t('Click a seat, drag a box around several, or double-click for a row. Shift adds to the selection.')
+    + " " + t('Squares are accessible seats, a bar on top means a restricted view, a ring a sold seat, and grey a blocked one.'),
+  pan: t('Drag to move the view. The wheel zooms.'),
 };
 
 const tierList = find("#plan-tiers", HTMLElement);
@@ -48,13 +49,13 @@ function newTierEntry(index) {
   const swatch = document.createElement("i");
   swatch.style.background = colourOf(index + 1);
   const input = Object.assign(document.createElement("input"), { maxLength: 64, readOnly: index < state.fixedTiers });
-  input.setAttribute("aria-label", `Name of price category ${index + 1}`);
+  input.setAttribute("aria-label", t('Name of price category {n}', { n: index + 1 }));
   input.addEventListener("change", () => {
     const name = input.value.trim();
     edit((drawing) => ({ ...drawing, tiers: drawing.tiers.map((tier, i) => i === index ? { name } : tier) }));
   });
-  const remove = Object.assign(document.createElement("button"), { textContent: "Remove" });
-  remove.setAttribute("aria-label", `Remove price category ${index + 1}`);
+  const remove = Object.assign(document.createElement("button"), { textContent: t('Remove') });
+  remove.setAttribute("aria-label", t('Remove price category {n}', { n: index + 1 }));
   remove.addEventListener("click", () => removeTier(index));
   entry.append(swatch, input, document.createElement("span"), remove);
   return entry;
@@ -87,7 +88,7 @@ function showItems() {
   while (itemList.length > items.length) itemList.remove(items.length);
   items.forEach((item, i) => {
     const option = itemList.options[i] ?? itemList.appendChild(new Option());
-    const text = item.kind === "shape" ? item.name || "Shape" : `${i + 1}. ${item.name} · ${count(capacityOf(item))}`;
+    const text = item.kind === "shape" ? item.name || t('Shape') : `${i + 1}. ${item.name} · ${count(capacityOf(item))}`;
     if (option.text !== text) option.text = text;
     option.value = String(item.key);
     option.selected = (state.tool === "seats" ? state.seats : state.selected).has(item.key);

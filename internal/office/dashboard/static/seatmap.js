@@ -1,5 +1,7 @@
 // Improves the map for marking seats: dragging a box marks many, a row's label marks the row, and the map is one stop of the
 // Tab key, with the arrow keys inside. Each change sends the event "change" to the form, as a click does.
+import { plural, t } from "./texts.js";
+
 const map = document.querySelector(".seatmap");
 const seats = [...map.querySelectorAll("input:enabled")];
 
@@ -11,8 +13,8 @@ function mark(some, marked) {
 function count() {
   const n = seats.filter((seat) => seat.checked).length;
   document.getElementById("marked").textContent = n
-    ? `${n} ${n === 1 ? "seat" : "seats"} selected`
-    : "Click seats, drag a box around them, or click a row's label.";
+    ? t('{seats} selected', { seats: plural(n, 'seat', 'seats') })
+    : t('Click seats, drag a box around them, or click a row\'s label.');
 }
 map.addEventListener("change", count);
 count();

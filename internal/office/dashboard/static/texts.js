@@ -25,3 +25,26 @@ export const t = (text, values = {}) => text.replace(/{(\w+)}/g, (_, name) => St
  * @returns {string}
  */
 export const plural = (n, ...nouns) => `${count(n)} ${nouns[Number(n !== 1)]}`;
+
+/** The locale for dates and times, which have the day before the month and 24 hours in English too. */
+export const dateLanguage = language === 'en' ? 'en-GB' : language;
+
+/**
+ * translate asks the server for English texts of the API in the page's language. If that fails, they stay English.
+ * @param {string[]} texts
+ * @returns {Promise<string[]>}
+ */
+export async function translate(texts) {
+  const TEXTS_PER_REQUEST = 100;
+  const csrf = document.querySelector('input[name=csrf]')?.getAttribute('value') ?? '';
+  const distinct = language === 'en' ? [] : [...new Set(texts)];
+  const known = new Map();
+  for (let at = 0; at < distinct.length; at += TEXTS_PER_REQUEST) {
+    const some = distinct.slice(at, at + TEXTS_PER_REQUEST);
+    const body = new URLSearchParams([['csrf', csrf], ...some.map(text => ['text', text])]);
+    const answer = await fetch('/dashboard/translate', { method: 'POST', body }).then(r => r.json()).catch(() => null);
+    if (!answer) break;
+    some.forEach((text, i) => known.set(text, answer[i]));
+  }
+  return texts.map(text => known.get(text) ?? text);
+}

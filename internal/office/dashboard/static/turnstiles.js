@@ -1,14 +1,16 @@
 // Uploads a venue's codes and scans.
-import { count, encode, post } from "./upload.js";
+import { encode, post } from "./upload.js";
+import { count, t, translate } from "./texts.js";
 
 function upload(id, path, describe) {
   const form = document.getElementById(id), status = form.querySelector("[role=status]"), button = form.querySelector("button");
   form.onsubmit = async (event) => {
     event.preventDefault();
-    Object.assign(status, { textContent: "Uploading…", className: "" });
+    Object.assign(status, { textContent: t('Uploading…'), className: "" });
     button.disabled = true;
     try {
       const answer = await post(path, { data: await encode(form.elements.data, true), encoding: form.elements.encoding.value });
+      answer.warnings &&= await translate(answer.warnings);
       Object.assign(status, { textContent: describe(answer), className: answer.warnings || answer.conflicts || answer.waiting || answer.dropped ? "notice warn" : "notice" });
     } catch (error) {
       Object.assign(status, { textContent: error.message, className: "notice bad" });
@@ -18,8 +20,10 @@ function upload(id, path, describe) {
 }
 
 upload("pool", "/code-pool", ({ available, waiting, warnings = [] }) =>
-  [`The codes are uploaded. Unused codes: ${count(available)}. Valid tickets without one: ${count(waiting)}.`, ...warnings].join(" "));
+  [t('The codes are uploaded. Unused codes: {unused}. Valid tickets without one: {waiting}.', { unused: count(available), waiting: count(waiting) }),
+    ...warnings].join(" "));
 upload("scans", "/scans/import", ({ recorded, conflicts, unknown, dropped }) =>
-  `Recorded: ${count(recorded)}, with conflicts: ${count(conflicts)}. Unknown codes: ${count(unknown)}.` +
-  (conflicts ? " Attendance lists the conflicts." : "") +
-  (dropped ? ` Dropped, because their tickets have too many scans: ${count(dropped)}.` : ""));
+  t('Recorded: {recorded}, with conflicts: {conflicts}.', { recorded: count(recorded), conflicts: count(conflicts) }) +
+  " " + t('Unknown codes: {n}.', { n: count(unknown) }) +
+  (conflicts ? " " + t('Attendance lists the conflicts.') : "") +
+  (dropped ? " " + t('Dropped, because their tickets have too many scans: {n}.', { n: count(dropped) }) : ""));

@@ -1,7 +1,7 @@
 // Sends files to the operations that take one.
-const api = document.querySelector("[data-api]").dataset.api;
+import { t, translate } from "./texts.js";
 
-export const count = (n) => n.toLocaleString("en");
+const api = document.querySelector("[data-api]").dataset.api;
 
 // encode returns the chosen file in Base64, or nothing if there is none. It is gzipped if asked for, and if the browser can.
 export async function encode(input, compress) {
@@ -12,7 +12,7 @@ export async function encode(input, compress) {
   }
   const reader = new FileReader();
   await new Promise((onload, reject) => {
-    Object.assign(reader, { onload, onerror: () => reject(Error("The file has changed. Choose it again.")) }).readAsDataURL(blob);
+    Object.assign(reader, { onload, onerror: () => reject(Error(t('The file has changed. Choose it again.'))) }).readAsDataURL(blob);
   });
   return reader.result.slice(reader.result.indexOf(",") + 1);
 }
@@ -27,7 +27,8 @@ async function send(path, options) {
     const answer = await response?.json().catch(() => undefined);
     if (response?.ok && answer) return answer;
     if (response?.status < 500 && response.status !== 429 || tries === 6) {
-      const message = answer?.error?.message ?? "the site did not answer. It is safe to try again";
+      if (!answer?.error?.message) throw Error(t('The site did not answer. It is safe to try again.'));
+      const [message] = await translate([answer.error.message]);
       throw Error(message[0].toUpperCase() + message.slice(1) + ".");
     }
     await new Promise((resolve) => setTimeout(resolve, 1000 * (response?.headers.get("Retry-After") ?? tries)));

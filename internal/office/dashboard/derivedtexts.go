@@ -1,0 +1,27 @@
+package dashboard
+
+import "github.com/holdfast-db/holdfast/internal/document/locale"
+
+// This file lists texts that pages derive from values, so that they get into the catalogues: no other file has them as
+// literals.
+
+var _ = [][]string{
+	// States, roles and kinds, as StateText writes them.
+	{"Owner", "Viewer", "Support", "Auditor"},
+	{"Refund failed", "Disputed", "Refund due", "Refund pending", "Unpaid", "Invoice open", "Email failed"},
+	{"Valid", "Not covered", "Detached"},
+	{"Open", "Closed", "Drawing", "Expired", "Outdated", "Past", "Drafts"},
+	{"Sold", "Given", "Credited", "Spent", "Paid out"},
+	{"Passed", "Skipped"},
+	{"Purchase", "Waitlist entry", "Ballot entry"},
+	{"Card", "Invoice", "Complimentary", "Voucher", "Phase", "Other", "Guests"},
+	// The columns of the season's report.
+	{"Game", "Class", "Single tickets", "No shows", "Average price", "Deferred", "Sold elsewhere"},
+	{"Last attendance", "Last average price", "Last revenue"},
+	// Parts of dates.
+	{"Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun", "time to be announced"},
+	{"Jan", "Feb", "Mar", "Apr", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"},
+	// What a bank entry fits by, the states of a sale that are constants, and the labels of seats.
+	{"similar reference", locale.Message("reference"), locale.Message("name"), locale.Message("amount")},
+	{locale.Message("ballot"), locale.Message("paused"), "{1}, row {2}, seat {3}", "{1}, seat {2}"},
+}
