@@ -31,6 +31,8 @@ type action struct {
 // page is a response, after all redirects.
 type page struct {
 	url     *url.URL
+	method  string
+	isHTML  bool
 	status  int
 	text    string // of the main part, with single spaces
 	actions []action
@@ -38,7 +40,7 @@ type page struct {
 
 func readPage(t *testing.T, response *http.Response) (*page, error) {
 	defer response.Body.Close()
-	p := &page{url: response.Request.URL, status: response.StatusCode}
+	p := &page{url: response.Request.URL, method: response.Request.Method, status: response.StatusCode}
 	kind := response.Header.Get("Content-Type")
 	if kind == "text/event-stream" {
 		return p, nil
@@ -54,6 +56,7 @@ func readPage(t *testing.T, response *http.Response) (*page, error) {
 		}
 		return p, nil
 	}
+	p.isHTML = true
 	document, err := html.Parse(bytes.NewReader(body))
 	if err != nil {
 		return nil, err

@@ -26,7 +26,7 @@ import (
 
 // Visitors, buyers and staff in each role follow every link and press every button that they are shown. No answer may be
 // a server error, and none may say that there is no such thing or that the person may not do it, or use a programmer's
-// words. A new page needs no edit here. The short form tries most links and buttons for one event and one order, and
+// words. The dashboard's pages are also read in German. A new page needs no edit here. The short form tries most links and buttons for one event and one order, and
 // the long form for all.
 func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 	t.Parallel()
@@ -389,6 +389,7 @@ func (w *walker) followLinks() {
 		s := w.links[0]
 		w.links = w.links[1:]
 		p := w.take(s)
+		w.readInGerman(p)
 		for _, a := range p.actions {
 			w.offer(step{a, p.url})
 		}
