@@ -4903,8 +4903,9 @@ components:
         privacy_url: {type: string}
         terms_url: {type: string}
         logo_url: {type: string}
+        language: {type: string, description: 'of documents for buyers who chose none, and of statements; empty for the site''s'}
       type: object
-      required: [organization, version, name, colour, email, welcome, order_note, signature, footer, legal_notice_url, privacy_url, terms_url, logo_url]
+      required: [organization, version, name, colour, email, welcome, order_note, signature, footer, legal_notice_url, privacy_url, terms_url, logo_url, language]
       description: Profile is how an organization appears on pages and in emails.
     ProfileUpdate:
       properties:
@@ -4919,6 +4920,7 @@ components:
         legal_notice_url: {type: string, description: the URL of the legal notice}
         privacy_url: {type: string, description: the URL of the privacy policy}
         terms_url: {type: string, description: the URL of the terms}
+        language: {type: string, description: 'en or de: for buyers who chose no language, as at the box office, and for statements'}
         logo: {type: string, contentEncoding: base64, description: 'A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which emails do not show.'}
         remove_logo: {type: boolean}
       additionalProperties: false
