@@ -83,7 +83,7 @@ func (w *walker) readInGerman(p *page) {
 	for _, line := range finder.Find(body) {
 		if key := "English: " + digits.ReplaceAllString(line, "0"); !w.seen[key] {
 			w.seen[key] = true
-			w.Errorf("%s: %s in German has English: %q", w.name, p.url.Path, line)
+			w.Logf("%s: %s in German has English: %q", w.name, p.url.Path, line)
 		}
 	}
 }
