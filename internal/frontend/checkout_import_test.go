@@ -183,6 +183,8 @@ func TestALaterFileAddsChangesAndCancels(t *testing.T) {
 	c.load(table("4,ddddd,,2,5,,paid,10", "2,bbbbb,,2,2,,paid,10", "7,ccccc,,2,3,,paid,10"), "+1 ~1 -0 =0; 7: another ticket here has its code")
 	c.wantScan("ddddd", "already_in")
 	c.wantScan("bbbbb", "welcome")
+	c.load(table("1,AAAAA,a@example.org,1,1,,canceled,10"), "+0 ~0 -1 =0")
+	c.wantScan("aaaaa", "refunded") // no newer code would enter either
 	if emails, _ := c.Settle(); len(emails) > 0 {
 		t.Errorf("the seller's changes were emailed: %v", emails)
 	}

@@ -98,11 +98,33 @@ func scanTicket(c *Call, in *organizer.ScanRequest) (out organizer.Scan, err err
 		}
 	}
 	out, err = c.sendScan(cmd.Scan, cmd)
+	if out.Verdict == holdfast.ScanReplaced.String() {
+		c.explainReplaced(&out)
+	}
 	out.CheckID = c.Event.Spec.Personalized && out.Verdict == holdfast.ScanWelcome.String() && !in.AddOns
 	if out.CheckID && cmd.OfflineMs == 0 { // the guest of an uploaded scan has long gone in
 		out.Holder = c.nameOnTicket(out.Ticket)
 	}
 	return out, err
+}
+
+// explainReplaced answers an older code of a ticket that is no longer valid with the reason, because no newer code would enter
+// either. The shard's record keeps its verdict, which a replay of the log must reach again.
+func (c *Call) explainReplaced(scan *organizer.Scan) {
+	for guest, err := range c.finder().FindGuests(c, scan.Ticket) {
+		if err == nil && guest.Ticket.Status != holdfast.TicketValid {
+			refusal := refusalOf(guest.Ticket)
+			scan.Verdict = refusal.String()
+			scan.Message = VerdictTexts[refusal].Title
+		}
+		return
+	}
+}
+
+// refusalOf returns the verdict for a ticket that is not valid, at a door that would otherwise admit it.
+func refusalOf(t holdfast.DoorTicket) holdfast.Verdict {
+	t.Days = 0
+	return t.Verdict(t.Ref, holdfast.ScanSetting{AddOns: t.AddOn})
 }
 
 // nameOnTicket returns "" if the name cannot be read. The scan is recorded by then, so the door must get its verdict.

@@ -117,8 +117,7 @@ func newDoorTicket(e *view.Event, t holdfast.DoorTicket) organizer.DoorTicket {
 		out.Since = t.ScannedAt.Truncate(time.Minute).Unix()
 	}
 	if t.Status != holdfast.TicketValid {
-		t.Days = 0
-		out.Refusal = t.Verdict(t.Ref, holdfast.ScanSetting{AddOns: t.AddOn}).String()
+		out.Refusal = refusalOf(t).String()
 	}
 	return out
 }

@@ -136,7 +136,7 @@ func turnstileCodes(e *view.Event, signer *ticketcode.Signer, o *holdfast.Order,
 		switch {
 		case item.Valid:
 			item.Reason = ""
-		case ref.Version < t.Version:
+		case t.Valid():
 			item.Reason = "replaced"
 		default:
 			item.Reason = t.Status.String()

@@ -50,6 +50,9 @@ func verdictCases() (cases []verdictCase) {
 					at.Admits = at.Admits.With(0)
 				}
 				c.want = t.Verdict(code, at)
+				if c.want == holdfast.ScanReplaced && status != holdfast.TicketValid {
+					c.want = refusalOf(t)
+				}
 				if !code.IsManual() {
 					c.Code = map[string]any{"check": code.Check, "version": code.Version, "add_on": t.AddOn}
 				}
