@@ -75,12 +75,13 @@ func setOf(t testing.TB, o ordersummary.Summary, holder ticket.Holder) ticket.Se
 func TestHoldersSeeTheirTickets(t *testing.T) {
 	o := order(4)
 	o.Tickets[1].Status = holdfast.TicketRefunded
+	o.Tickets[1].Ended = true
 	o.Tickets[3].AddOn = true
 	answers, _ := person.NewAnswers([]person.Answer{{Question: "meal", Ticket: 3, Value: "Fish"},
 		{Question: "meal", Ticket: person.WholeOrder, Value: "For all"}})
 	for holder, want := range map[*ticket.Holder]string{
-		{Person: person.Person{Name: "Ann", Answers: answers}}: "Ann|1 of 3|4950|true||[] Ann|2 of 3|4950|false|refunded|[] " +
-			"Ann|3 of 3|4950|true||[{answer-meal Meal Fish}] Ann||4950|true||[] ",
+		{Person: person.Person{Name: "Ann", Answers: answers}}: "Ann|1 of 2|4950|true||[] Ann||4950|false|refunded|[] " +
+			"Ann|2 of 2|4950|true||[{answer-meal Meal Fish}] Ann||4950|true||[] ",
 		{Person: person.Person{Name: "Bob"}, Only: 3}: "Bob||0|true||[] ",
 	} {
 		got := ""

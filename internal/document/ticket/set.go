@@ -65,7 +65,7 @@ type Printable struct {
 	DayNames string         // the days that it is for, if the event lists any
 	Answers  []Field        // to the checkout's questions for each ticket
 	Price    holdfast.Money // zero, without a currency, for a friend, and if the ticket came from another date
-	// The ticket is number Position of Count. Add-ons are counted apart, and a refund changes neither number.
+	// The ticket is number Position of Count. Add-ons are counted apart. Both are 0 for a ticket that has ended.
 	Position, Count int
 	// Exactly one of these three is set. Reason says in English why the ticket cannot be used: see locale.Locale.Text.
 	Code, Reason string
@@ -127,11 +127,15 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 	}
 	slices.SortStableFunc(set.Tickets, func(a, b Printable) int { return a.Compare(b.Ticket) })
 	for i, t := range set.Tickets {
-		count[t.AddOn]++
-		set.Tickets[i].Position = count[t.AddOn]
+		if !t.Ended {
+			count[t.AddOn]++
+			set.Tickets[i].Position = count[t.AddOn]
+		}
 	}
-	for i := range set.Tickets {
-		set.Tickets[i].Count = count[set.Tickets[i].AddOn]
+	for i, t := range set.Tickets {
+		if !t.Ended {
+			set.Tickets[i].Count = count[t.AddOn]
+		}
 	}
 	return set
 }
