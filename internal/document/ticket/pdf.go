@@ -135,9 +135,9 @@ func (s *sheet) withPrintableTexts(t Printable) Printable {
 
 // Receipts is receipt.PDF, with a report of the characters that cannot be printed.
 func (p *Printer) Receipts(
-	all []holdfast.Receipt, number string, buyer person.Person, l *locale.Locale,
+	all []holdfast.Receipt, number string, buyer person.Person, l *locale.Locale, orders ...holdfast.Order,
 ) (receipt.File, error) {
-	file, err := receipt.PDF(all, number, buyer, l)
+	file, err := receipt.PDF(all, number, buyer, l, orders...)
 	if err == nil {
 		p.report(all[0].Order, file.Missing)
 	}
