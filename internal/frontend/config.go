@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/dependency"
@@ -125,6 +126,8 @@ type Config struct {
 	SiteProblems func() []string
 	// SiteSells may be nil: see reachability.Reporter.
 	SiteSells func(context.Context) bool
+	// LoadGenerator sends the crowd of a rehearsal that an owner starts in the dashboard. If it is nil, they cannot.
+	LoadGenerator rehearsal.LoadGenerator
 	// StaticSuffix lets tests imitate another build: see page.Config.
 	StaticSuffix string
 

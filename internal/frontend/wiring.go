@@ -66,6 +66,7 @@ func New(cfg Config) (*Server, error) {
 		Address:          cfg.Listener.Addr(),
 		UsesTLS:          cfg.TLS != nil,
 		PublicURL:        cfg.PublicURL,
+		LoadGenerator:    cfg.LoadGenerator,
 		Log:              cfg.Logger,
 	})
 	s.buildShared()
@@ -291,6 +292,7 @@ func (s *Server) buildOffice() {
 		PublicURL:    cfg.PublicURL,
 		UsesHTTPS:    cfg.usesHTTPS(),
 		SiteProblems: cfg.SiteProblems,
+		Rehearsals:   s.rehearsals,
 		TestMode:     cfg.inTestMode(),
 		AllowExample: cfg.Sandbox != nil,
 		Locale:       cfg.Locale,

@@ -130,6 +130,7 @@ var allowed = map[string]string{
 	"POST /review/{group}":                 "owner",
 	"GET /write":                           readOrders,
 	"GET /rehearsals":                      readFigures,
+	"POST /rehearsals":                     "owner",
 	"POST /rehearsals/stop":                "owner",
 	"POST /write":                          "owner",
 	"GET /date":                            readOrders,

@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/office/officehttp"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -53,6 +54,7 @@ type site struct {
 	reads   atomic.Int64 // of single events, to answer HTTP requests
 	log     record
 	emails  record
+	crowds  record // the URL of each crowd that the frontend was to send
 	problem record // of the whole site; empty means none
 }
 
@@ -113,8 +115,12 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 		Email:        &s.emails,
 		Webhooks:     webhook.Config{AllowPrivate: true},
 		SiteProblems: func() []string { return slices.Collect(strings.Lines(s.problem.String())) },
-		Logger:       slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
-		Now:          func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) },
+		LoadGenerator: func(_ context.Context, to *rehearsal.Remote) error {
+			_, err := s.crowds.Write([]byte(to.URL + "\n"))
+			return err
+		},
+		Logger: slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
+		Now:    func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) },
 	}, webtest.WithPublicURL)
 	s.server = f.Server
 	s.url = f.URL

@@ -1,6 +1,7 @@
 package crowd
 
 import (
+	"context"
 	"net/http"
 	"strings"
 	"sync"
@@ -11,6 +12,20 @@ import (
 )
 
 // This file has what differs when the crowd goes to a real site.
+
+// Generate is a rehearsal.LoadGenerator.
+func Generate(ctx context.Context, site *rehearsal.Remote) error {
+	buyers, err := Join(ctx, site, ConfigFor(site))
+	if err != nil {
+		return err
+	}
+	return buyers.Play(ctx, site, nil)
+}
+
+// ConfigFor returns the configuration of a crowd that goes to the site of a rehearsal, and nowhere else.
+func ConfigFor(site *rehearsal.Remote) Config {
+	return Config{Frontends: []string{site.URL}, Provider: site.ProviderURL(), RehearsalKey: site.Key}.Realistic()
+}
 
 // siteTransport is an http.RoundTripper that names the rehearsal in each request, counts the polls that a cache has
 // answered, and imitates a lost leader.

@@ -133,9 +133,9 @@ func (r *rehearsing) sendCrowd(started organizer.Rehearsal) error {
 	resources.ReduceGCFrequency()
 	r.app.Progress("Rehearsal %s has started. The site is making a hidden copy of %s.", started.ID, started.Event)
 	site := &rehearsal.Remote{URL: r.url, Key: started.Key, HasEnded: func() bool { return r.hasFailed(&started) }}
-	cfg := crowd.Config{Frontends: []string{r.url}, Provider: site.ProviderURL(), RehearsalKey: started.Key,
-		Attack: bots.AttackRehearsal}
-	buyers, err := crowd.Join(r.Context(), site, cfg.Realistic())
+	cfg := crowd.ConfigFor(site)
+	cfg.Attack = bots.AttackRehearsal
+	buyers, err := crowd.Join(r.Context(), site, cfg)
 	switch {
 	case err != nil && r.joins:
 		return fmt.Errorf("%w: %w", errCannotJoin, err)

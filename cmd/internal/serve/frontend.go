@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/adminserver"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
@@ -170,6 +171,7 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	f.Dependencies = dependency.NewMonitor(f.Logger)
 	f.endpoints = a.Endpoints
 	f.NewProbe = overload.NewProbe
+	f.LoadGenerator = crowd.Generate
 	f.SiteSells = reachability.AskSite(f.PublicURL)
 	if f.Identity, err = a.OpenIdentity(f.Logger); err != nil {
 		return err

@@ -53,6 +53,8 @@ type Config struct {
 	// SiteProblems returns what the operator must do to keep the site's data safe. Owners see it on every page. It may be nil.
 	SiteProblems func() []string
 
+	Rehearsals Rehearsals
+
 	// Provider says how owners set up a payment account. It is zero on a site without payments.
 	Provider payment.Requirements
 
@@ -249,6 +251,7 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/orders/{order}/retry-refund", refundManagers, orderForm(retryRefund)},
 		{"POST /events/{event}/orders/{order}/correct-payment", seatManagers, orderForm(correctPayment)},
 		{"GET /events/{event}/rehearsals", figureReaders, d.rehearsalsPage},
+		{"POST /events/{event}/rehearsals", owners, d.startRehearsal},
 		{"POST /events/{event}/rehearsals/stop", owners, d.stopRehearsal},
 		{"GET /events/{event}/write", orderReaders, d.holderEmailPage},
 		{"POST /events/{event}/write", owners, d.holderEmailPage},

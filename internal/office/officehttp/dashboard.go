@@ -35,6 +35,7 @@ func (s *Service) newDashboard() *dashboard.Dashboard {
 		Secure:         s.cfg.UsesHTTPS,
 		Draining:       s.cfg.Draining,
 		SiteProblems:   s.cfg.SiteProblems,
+		Rehearsals:     s.cfg.Rehearsals,
 		TestMode:       s.cfg.TestMode,
 		AllowExample:   s.cfg.AllowExample,
 		Provider:       provider,

@@ -44,6 +44,8 @@ type Config struct {
 	Server   *server.Server
 	SignIn   *signin.Service
 	Mailer   *mailer.Mailer
+
+	Rehearsals dashboard.Rehearsals
 	// TicketSigner returns the signer of ticket codes.
 	TicketSigner func(context.Context) (*ticketcode.Signer, error)
 	// Preview writes an event's page as buyers get it: see shop.Service.PreviewEvent.

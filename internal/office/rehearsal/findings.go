@@ -25,6 +25,14 @@ const (
 	causeNone          = "none"
 )
 
+// The causes of the findings that did not set the pace.
+const (
+	causeLostVisitors  = "lost_visitors"
+	causeScript        = "script"
+	causeNoWaitingRoom = "no_waiting_room"
+	causeSlowerPeople  = "slower_people"
+)
+
 const (
 	// limitingShare is the share of the time for which a limit of admission must decide to count as a cause.
 	limitingShare = 0.25
@@ -226,7 +234,7 @@ func (d diagnosis) lostVisitors() *organizer.RehearsalFinding {
 		return nil
 	}
 	return &organizer.RehearsalFinding{
-		Cause: "lost_visitors",
+		Cause: causeLostVisitors,
 		Title: "Some visitors were not served",
 		Text: fmt.Sprintf("%s could not join the waiting room, and %s got no answer for half a minute.",
 			count(d.Crowd.TurnedAway), count(d.Crowd.Dropped)),
@@ -240,7 +248,7 @@ func (d diagnosis) script() *organizer.RehearsalFinding {
 		return nil
 	}
 	return &organizer.RehearsalFinding{
-		Cause: "script",
+		Cause: causeScript,
 		Title: fmt.Sprintf("The script bought %s of %s tickets", count(got.Tickets), count(d.Sold)),
 		Text: fmt.Sprintf("It made %s entries and had %s turns. The shop voided %s of its payments.",
 			count(got.Entries), count(got.Turns), count(got.Voided)),
@@ -252,7 +260,7 @@ func (d diagnosis) script() *organizer.RehearsalFinding {
 func (d diagnosis) realWaitingRoom(original *Original) *organizer.RehearsalFinding {
 	if !original.HasQueue {
 		return &organizer.RehearsalFinding{
-			Cause:  "no_waiting_room",
+			Cause:  causeNoWaitingRoom,
 			Title:  "Your event has no waiting room",
 			Text:   "The rehearsal used one. Without it, all visitors would ask for seats at the same moment.",
 			Advice: "Turn on the waiting room before the sale.",
@@ -268,7 +276,7 @@ func (d diagnosis) realWaitingRoom(original *Original) *organizer.RehearsalFindi
 		return nil
 	}
 	return &organizer.RehearsalFinding{
-		Cause: "slower_people",
+		Cause: causeSlowerPeople,
 		Title: "Real buyers will wait for the ceiling",
 		Text: fmt.Sprintf("Simulated buyers need seconds. If real ones need three minutes, and %s may shop at a time, "+
 			"the sale takes about %s.", count(int(original.Ceiling)), duration(realMs)),

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 // This file writes a report as one HTML file, without scripts or other files.
@@ -26,19 +27,17 @@ var reportTemplate = sync.OnceValue(func() *template.Template {
 // reportPage is the data of the template.
 type reportPage struct {
 	*organizer.RehearsalReport
-	Summary, SellOut, Cached string
-	Charts                   []chart
-	Pace                     []stretch
-	Limits                   []limitName // the legend of Pace
-	Passed                   int         // checks of the audit
+	Outlook         Outlook
+	Summary, Cached string
+	Charts          []chart
+	Pace            []stretch
+	Limits          []limitName // the legend of Pace
+	Passed          int         // checks of the audit
 }
 
 // WriteHTML writes a report for people.
 func WriteHTML(w io.Writer, r *organizer.RehearsalReport) error {
-	page := reportPage{RehearsalReport: r, Summary: Summary(r), SellOut: "not sold out", Cached: "too few to tell"}
-	if r.SellOutMs > 0 {
-		page.SellOut = sellOutTime(r)
-	}
+	page := reportPage{RehearsalReport: r, Outlook: OutlookOf(r, locale.English), Summary: Summary(r), Cached: "too few to tell"}
 	if share, known := cachedShare(r); known {
 		page.Cached = percent(share)
 	}

@@ -47,6 +47,10 @@ type Remote struct {
 	HasEnded func() bool
 }
 
+// A LoadGenerator sends the whole crowd of a rehearsal to its site. It returns when the site has the results, or has ended
+// the rehearsal.
+type LoadGenerator func(context.Context, *Remote) error
+
 // ErrUnknown means that the site has no running rehearsal with the key.
 var ErrUnknown = errors.New("the site runs no such rehearsal")
 

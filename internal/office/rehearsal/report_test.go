@@ -166,3 +166,34 @@ func TestViolationsThatAreNotKeptAreCounted(t *testing.T) {
 		t.Errorf("got %d violations and %d more, want 100 and 110", kept, more)
 	}
 }
+
+func TestReportBeginsWithWhatAManagerNeeds(t *testing.T) {
+	ready := organizer.RehearsalReport{Visitors: 5000, Seats: 800, Sold: 790, SellOutMs: 135_000, Clean: true, Cause: causeNone}
+	withoutRoom := ready
+	withoutRoom.Findings = []organizer.RehearsalFinding{{Cause: causeNoWaitingRoom}}
+	overrun := withoutRoom
+	overrun.Crowd.TurnedAway = 12
+	wrong := overrun
+	wrong.Clean = false
+	for _, c := range []struct {
+		report organizer.RehearsalReport
+		want   []string // in this order
+	}{
+		{ready, []string{"Ready for 5,000 visitors.", "2 min 15 s", "790 of 800", "No errors"}},
+		{withoutRoom, []string{"if you turn on the waiting room", "Turn on the waiting room"}},
+		{overrun, []string{"Not ready for 5,000 visitors", "<dd>12</dd>"}},
+		{wrong, []string{"Not ready: the test sale had errors", "failed checks", "Turn on the waiting room"}},
+	} {
+		var page bytes.Buffer
+		if err := WriteHTML(&page, &c.report); err != nil {
+			t.Fatal(err)
+		}
+		rest, _, _ := strings.Cut(page.String(), "Technical findings")
+		for _, part := range c.want {
+			var found bool
+			if _, rest, found = strings.Cut(rest, part); !found {
+				t.Fatalf("the beginning lacks %q:\n%s", part, &page)
+			}
+		}
+	}
+}

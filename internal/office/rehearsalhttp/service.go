@@ -41,7 +41,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// Config has what the service needs. All fields but PaymentFrontends and PublicURL are required.
+// Config has what the service needs. All fields but PaymentFrontends, PublicURL and LoadGenerator are required.
 type Config struct {
 	Name     string // of this frontend
 	Client   *client.Client
@@ -55,7 +55,9 @@ type Config struct {
 	Address   net.Addr
 	UsesTLS   bool
 	PublicURL string
-	Log       *slog.Logger
+	// LoadGenerator lets owners start a rehearsal in the dashboard.
+	LoadGenerator rehearsal.LoadGenerator
+	Log           *slog.Logger
 }
 
 // Service is safe for concurrent use.
@@ -66,6 +68,7 @@ type Service struct {
 
 	running atomic.Pointer[running] // nil if there is none
 	hosted  atomic.Pointer[host]    // nil unless this frontend is the host
+	crowds  chan crowd              // asks Run to send one; capacity 1
 }
 
 // running is the rehearsal that has not ended, as the directory last had it.
@@ -83,7 +86,7 @@ func New(cfg Config) *Service {
 	if site, err := url.Parse(cfg.PublicURL); err == nil {
 		network.TLSClientConfig = &tls.Config{ServerName: site.Hostname()}
 	}
-	return &Service{cfg: cfg, process: cfg.Name + "/" + rand.Text(), network: network}
+	return &Service{cfg: cfg, process: cfg.Name + "/" + rand.Text(), network: network, crowds: make(chan crowd, 1)}
 }
 
 // Run follows the directory until ctx ends.
@@ -91,6 +94,7 @@ func (s *Service) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer s.network.CloseIdleConnections()
 	defer work.Wait()
+	work.Go(func() { s.sendCrowds(ctx) })
 	var payments testPayments
 	defer payments.stop()
 	for range timing.Ticks(ctx, pollInterval) {
@@ -109,12 +113,16 @@ func (s *Service) Run(ctx context.Context) {
 }
 
 func (s *Service) read(ctx context.Context) (*running, error) {
+	if s.running.Load() == nil { // otherwise a replica that lags could make it vanish for a moment
+		return s.readRunning(ctx, conn.AllowStale())
+	}
+	return s.readRunning(ctx)
+}
+
+// readRunning returns nil if no rehearsal is running.
+func (s *Service) readRunning(ctx context.Context, opts ...conn.ReadOption) (*running, error) {
 	ctx, cancel := context.WithTimeout(ctx, pollInterval)
 	defer cancel()
-	var opts []conn.ReadOption
-	if s.running.Load() == nil { // otherwise a replica that lags could make it vanish for a moment
-		opts = append(opts, conn.AllowStale())
-	}
 	found, err := conn.AskDirectory(ctx, s.cfg.Client, query.Rehearsals, query.RehearsalsRequest{Running: true}, opts...)
 	if err != nil || len(found) == 0 {
 		return nil, err
