@@ -79,7 +79,7 @@ func TestAnExchangedTicketIsInTheBooksOnce(t *testing.T) {
 	const receipts = "/dashboard/ledger/receipts.csv?period=2040&show=gala"
 	before := auditor.get(receipts).want(200, "E1-000001", "2041-03-12 19:30", "50.00").text
 
-	support.get(order).want(200, "Exchange, or sell add-ons")
+	support.get(order).want(200, `/change">Exchange<`)
 	support.get(order+"/change").want(200, "Wednesday, 13 March 2041", `name="ticket" value="2">`)
 	support.post(order+"/change", "date", secondDate, "ticket", "2", "seat", "4", "seat", "5").want(200, "Select one seat")
 	support.post(order+"/change", "date", secondDate, "ticket", "2").want(200, "Tell the buyer", "stays valid for the old date")
@@ -201,7 +201,7 @@ func TestAnExchangedTicketIsCalledSoAtItsOldDoorAndIsNotPromisedAReturn(t *testi
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
 	payer, exchanged := s.exchangeSecondTicket(owner)
-	code := owner.get(payer).find(`<br>Order <strong>(\w+)</strong>`)
+	code := owner.get(payer).find(`<h1>Order (\w+)<`)
 	scan := strings.NewReader(`{"ticket": "` + code + `-2", "door": "North"}`)
 	owner.read(owner.http.Post(s.url+"/dashboard/api/events/gala/scans", "application/json", scan)).want(200, `"verdict":"exchanged"`)
 

@@ -226,7 +226,7 @@ func TestRefundIsReviewedFirst(t *testing.T) {
 		b.post(order+"/refund/preview", "amount", amount).want(200, why).lacks("confirm-refund", "Partial refund")
 	}
 	b.post(order+"/refund/preview", "ticket", "2", "amount", "20.00", "resell", "on").want(200, "seat 2<td>€25.00",
-		"Kept price<td>−€5.00", "The buyer gets<td>€20.00", `name="ticket" value="2"`)
+		"Amount that you keep<td>−€5.00", "The buyer gets<td>€20.00", `name="ticket" value="2"`)
 	review := b.post(order+"/refund/preview", "amount", "5", "resell", "on").want(200, "Refund €5.00",
 		"does not change")
 	b.get(order).want(200).lacks("Partial refund")

@@ -49,7 +49,7 @@ func TestAnInvoiceWithOnlyBillingDetailsIsFoundAndErased(t *testing.T) {
 		find(`/orders/(ord_\w+)/tickets.pdf`)
 
 	b.get(gala+"/orders").want(200, order+`">Hill School`).lacks("No name")
-	b.post("/dashboard/orders", "find", "hill school").want(200, order+`">Hill School`)
+	b.post("/dashboard/orders", "query", "hill school").want(200, order+`">Hill School`)
 	b.get(order).want(200, order+"/personal-data")
 	b.get(order+"/personal-data").want(200, "Erase Hill School", "still have to pay €25.00", "stays on invoice E1-000001")
 	b.post(order+"/erase", "sure", "on").want(200, "was erased", "keep the addressee until the end of", "Invoice E1-000001").lacks("Hill School")

@@ -42,7 +42,7 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 	order := ""
 	for range 2 {
 		order = b.post(gala+"/sell/complete", append(sale, "total", "6100", "cash", "70,50")...).
-			want(200, "change €9.50", "by email").find(`/orders/(ord_\w+)/tickets.pdf`)
+			want(200, "Change €9.50", "by email").find(`/orders/(ord_\w+)/tickets.pdf`)
 	}
 	b.post(gala+"/sell/complete", "hold", hold, "by", "card", "total", "6100").want(409, "already been sold", "give it back")
 	if e := s.current(); e.Orders != 1 || e.Total.Sold != 3 {

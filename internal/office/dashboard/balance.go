@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
-	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
@@ -43,15 +42,15 @@ func (req *request) RefundState(state holdfast.RefundState) string {
 func (req *request) Payouts(all []organizer.Payout) (sentences []string) {
 	for _, p := range all {
 		text := map[string]string{
-			"paid cash":      "Pay %s out in cash: it appears in today's cash report.",
-			"paid card":      "Pay %s out on your card terminal: it appears in today's cash report.",
-			"paid transfer":  "Send %s by bank transfer yourself: the shop only records it.",
-			"paid voucher":   "The buyer gets %s as credit, by email. Without an address, print it from the order's page.",
-			"pending online": "The payment provider refunds %s.",
-			"on_hold online": "The refund of %s waits until the dispute is decided.",
-			"failed online": "The payment provider cannot refund %s: the payment was charged back, or the payment " +
+			"paid/cash":      "Pay %s out in cash: it appears in today's cash report.",
+			"paid/card":      "Pay %s out on your card terminal: it appears in today's cash report.",
+			"paid/transfer":  "Send %s by bank transfer yourself: the shop only records it.",
+			"paid/voucher":   "The buyer gets %s as credit, by email. Without an address, print it from the order's page.",
+			"pending/online": "The payment provider refunds %s.",
+			"on_hold/online": "The refund of %s waits until the dispute is decided.",
+			"failed/online": "The payment provider cannot refund %s: the payment was charged back, or the payment " +
 				"account is disconnected. Pay it out yourself, or connect the account again.",
-		}[p.State+" "+p.Method]
+		}[p.State+"/"+p.Method]
 		amount := holdfast.Money{AmountMinor: p.AmountMinor, Currency: req.Event.Spec.Currency}
 		sentences = append(sentences,
 			fmt.Sprintf(cmp.Or(text, "You owe the buyer %s: record it on the order's page when you have paid."),
@@ -70,13 +69,36 @@ func (req *request) PayoutMethod(all []organizer.Payout) string {
 	return ""
 }
 
+// A payoutOption is a way to pay out a refund, in a list to choose from.
+type payoutOption struct {
+	Value, Text string
+	IsChosen    bool
+}
+
+// PayoutOptions lists how staff can pay out a refund themselves. typed may be nil.
+func (req *request) PayoutOptions(typed typedFields) ([]payoutOption, error) {
+	options := []payoutOption{
+		{Value: "cash", Text: req.Locale().Text("Cash from my drawer")},
+		{Value: "card", Text: req.Locale().Text("My card terminal")},
+		{Value: "transfer", Text: req.Locale().Text("Bank transfer that I send")},
+	}
+	shop, err := req.VoucherShop()
+	if shop != 0 {
+		options = append(options, payoutOption{Value: asCredit, Text: req.Locale().Text("Credit, at the buyer's request")})
+	}
+	for i := range options {
+		options[i].IsChosen = typed.Has("by", options[i].Value)
+	}
+	return options, err
+}
+
 // formAmount parses the field amount, which may be empty.
 func (req *request) formAmount() (*int64, error) {
 	text := strings.TrimSpace(req.PostFormValue("amount"))
 	if text == "" {
 		return nil, nil
 	}
-	amount, err := holdfast.ParseMoney(eventform.Decimal(text), req.Event.Spec.Currency)
+	amount, err := holdfast.ParseMoney(locale.PlainDecimal(text), req.Event.Spec.Currency)
 	if err != nil {
 		return nil, apierror.Invalid("amount", "%v; nothing was changed", err)
 	} else if amount.AmountMinor == 0 {

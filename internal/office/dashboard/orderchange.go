@@ -88,7 +88,7 @@ func (d *Dashboard) changeOrder(req *request) error {
 	page.Eligible = req.ticketsThatAllow(page.orderView, holdfast.StaffMayExchange)
 	for _, section := range date.Spec.AddOns() {
 		tier := date.Spec.Sections[section].Tier.Index()
-		if !date.Spec.Tiers[tier].Removed {
+		if !date.Spec.Tiers[tier].Removed && req.Sells() {
 			page.AddOns = append(page.AddOns,
 				addOnField{fmt.Sprint("add-on-", section), date.Spec.Tiers[tier].Name, date.FullPrice(tier, 0)})
 		}
@@ -192,7 +192,7 @@ func (p *changePage) renderReview(req *request, preview organizer.ChangePreview)
 	review := changeReview{orderView: p.orderView, Date: p.Date, Preview: preview, Form: req.fields(fields...)}
 	for _, t := range p.Summary.Tickets {
 		if slices.Contains(preview.Tickets, t.Name) {
-			review.Ending = append(review.Ending, t.Label)
+			review.Ending = append(review.Ending, t.LabelIn(req.Locale()))
 		}
 	}
 	return req.render("changereview", review)

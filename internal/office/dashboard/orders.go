@@ -123,7 +123,7 @@ func orderForm(apply func(*request, holdfast.OrderID) (message string, err error
 		}
 		message, err := apply(req, id)
 		if err != nil {
-			return req.redirectWithError("/orders/"+id.String(), err)
+			return req.redirectWithError(req.pathToForm(id), err)
 		}
 		return req.redirectWithSuccess("/orders/"+id.String(), message)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
@@ -20,12 +21,12 @@ const (
 // formDiscount parses the fields discount, which is a percentage or an amount, promo and without_fees.
 func (req *request) formDiscount() (organizer.Discount, error) {
 	d := organizer.Discount{Promo: req.FormValue("promo"), WithoutFees: req.WithoutFees()}
-	text := strings.TrimSpace(strings.Replace(req.FormValue("discount"), ",", ".", 1))
-	if percent, ok := strings.CutSuffix(text, "%"); ok || text == "" {
-		d.DiscountPercent = strings.TrimSpace(percent)
+	text := strings.TrimSpace(req.FormValue("discount"))
+	if text == "" || strings.HasSuffix(text, "%") {
+		d.DiscountPercent = locale.Percentage(text)
 		return d, nil
 	}
-	amount, err := holdfast.ParseMoney(text, req.Event.Spec.Currency)
+	amount, err := holdfast.ParseMoney(locale.PlainDecimal(text), req.Event.Spec.Currency)
 	if err != nil {
 		return d, apierror.Invalid("discount", "the discount must be an amount, or a percentage such as 10%%")
 	}

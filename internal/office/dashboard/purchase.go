@@ -1,14 +1,16 @@
 package dashboard
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
+	"strings"
+	"unicode"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 )
@@ -52,24 +54,24 @@ func (v purchaseView) Part(id holdfast.OrderID) purchasePart {
 }
 
 // Bill returns the price breakdown, which the buyer's page has too.
-func (v purchaseView) Bill() ordersummary.Bill { return v.Purchase.Bill(locale.English) }
+func (v purchaseView) Bill() ordersummary.Bill { return v.Purchase.Bill(v.Date.Locale()) }
 
 // Ended describes the tickets that are gone for good.
 func (v purchaseView) Ended() []ordersummary.EndedTicket {
-	return v.Purchase.EndedTickets(locale.English)
+	return v.Purchase.EndedTickets(v.Date.Locale())
 }
 
 // PurchaseTone returns the colour of the purchase's badge.
 func (v purchaseView) PurchaseTone() string { return orderTones[v.Purchase.Status.String()] }
 
 // WhenAndWhere returns the start of a date in words, with its city and venue.
-func (purchaseView) WhenAndWhere(date ordersummary.Date) string {
-	return eventinfo.DateLabel(date.Spec, locale.English)
+func (v purchaseView) WhenAndWhere(date ordersummary.Date) string {
+	return eventinfo.DateLabel(date.Spec, v.Date.Locale())
 }
 
 // When returns the start of a date in words.
-func (purchaseView) When(date ordersummary.Date) string {
-	return eventinfo.TitleAndWhen(date.Spec, locale.English)
+func (v purchaseView) When(date ordersummary.Date) string {
+	return eventinfo.TitleAndWhen(date.Spec, v.Date.Locale())
 }
 
 // HasValidTickets reports whether any ticket or add-on can be used.
@@ -87,12 +89,12 @@ func (v purchaseView) Changeable() []purchasePart {
 // OpenTickets names the order's tickets that have not ended, in a few words.
 func (part purchasePart) OpenTickets() string {
 	open := slices.DeleteFunc(slices.Clone(part.Summary.Tickets), func(t ordersummary.Ticket) bool { return t.Ended })
-	return ordersummary.ShortList(open, locale.English)
+	return ordersummary.ShortList(open, part.Date.Locale())
 }
 
 // When returns the start of the order's date in words.
 func (part purchasePart) When() string {
-	return eventinfo.TitleAndWhen(part.Summary.Spec, locale.English)
+	return eventinfo.TitleAndWhen(part.Summary.Spec, part.Date.Locale())
 }
 
 // IsRefundable reports whether the refund form has anything to offer.
@@ -100,6 +102,32 @@ func (v purchaseView) IsRefundable() bool {
 	// What is kept of a voucher was spent, and cannot go back.
 	return v.Purchase.Balance.KeptMinor > 0 && !v.Purchase.Summaries[0].Spec.Vouchers.Enabled ||
 		slices.ContainsFunc(v.Purchase.Dates(), func(date ordersummary.Date) bool { return !date.Tickets[0].Order.EventCancelled() })
+}
+
+// RefundableTickets returns the FormValue of each ticket that staff can refund.
+func (v purchaseView) RefundableTickets() (values []string) {
+	for _, date := range v.Purchase.Dates() {
+		for _, t := range date.Tickets {
+			if v.Part(t.Order.ID).MayRefund(t.Ticket) {
+				values = append(values, v.FormValue(t))
+			}
+		}
+	}
+	return values
+}
+
+// BuyerName returns the buyer's name, or else the addressee of the invoice. It may be empty.
+func (v purchaseView) BuyerName() string { return cmp.Or(v.Person.Name, v.Person.Billing.Name) }
+
+// Initials returns the first letters of the first and the last word of BuyerName.
+func (v purchaseView) Initials() string {
+	var letters []rune
+	for word := range strings.FieldsSeq(v.BuyerName()) {
+		if first := []rune(word)[0]; unicode.IsLetter(first) {
+			letters = append(letters[:min(len(letters), 1)], unicode.ToUpper(first))
+		}
+	}
+	return string(letters)
 }
 
 // FormValue returns how a form that posts to v.Action names a ticket: by its number if it is in that order, or else by its id.
@@ -119,7 +147,7 @@ func (v purchaseView) AnswersFor(t ordersummary.PurchaseTicket) (lines []string)
 	for _, answer := range holder.AnswersFor(t.Ticket.Ticket) {
 		question := t.Order.Spec.QuestionName(answer.Question)
 		if answer.Question == eventspec.HolderQuestionID {
-			question = "name on the ticket"
+			question = v.Date.Locale().Text("Name on the ticket")
 		}
 		lines = append(lines, eventinfo.Capitalize(question)+": "+answer.Value)
 	}

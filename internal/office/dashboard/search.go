@@ -1,8 +1,8 @@
 package dashboard
 
 import (
-	"cmp"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -83,7 +83,21 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 			return err
 		}
 	}
+	if req.PostFormValue("find") != "" && page.hasOneAnswer() {
+		found := page.Items[0]
+		http.Redirect(req.w, req.Request, Path+"/events/"+url.PathEscape(found.EventName)+"/orders/"+found.Order.Order, http.StatusSeeOther)
+		return nil
+	}
 	return req.render("orders", page)
+}
+
+// hasOneAnswer reports whether the search has found exactly one order of exactly this buyer, and there is nothing else to show.
+func (p searchPage) hasOneAnswer() bool {
+	isComplete := !p.HasMore && !p.Truncated && len(p.Unfinished) == 0
+	if !isComplete || len(p.Items) != 1 || len(p.OpenPayments) > 0 {
+		return false
+	}
+	return !p.Items[0].Similar && len(p.Items[0].Holders) == 0
 }
 
 // ReadsOrders reports whether the signed-in person may read the orders of any organization.
@@ -104,12 +118,12 @@ func (req *request) SearchPath() string {
 	return "/dashboard/orders"
 }
 
-// BuyerOf returns the name under which an order is listed.
+// BuyerOf returns the name under which an order is listed, or "".
 func (searchPage) BuyerOf(o organizer.FoundOrder) string {
 	if o.Name == "" && o.Billing != nil {
 		return o.Billing.Name
 	}
-	return cmp.Or(o.Name, "No name")
+	return o.Name
 }
 
 // IsFull reports whether the page has as many orders as it can have.

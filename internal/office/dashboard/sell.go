@@ -121,7 +121,7 @@ func (req *request) renderSell(refused error) (err error) {
 	}
 	if refused != nil {
 		status = req.explain(refused).Status
-		page.Problem = req.saleProblem(refused)
+		page.Problem = req.translate(req.saleProblem(refused))
 	}
 	if err := req.addDatesOfSale(page); err != nil {
 		return err
@@ -153,12 +153,12 @@ func (req *request) saleProblem(err error) string {
 	if r, ok := errors.AsType[*holdfast.Refusal](err); ok && len(r.Unavailable) > 0 && r.Reason == "" {
 		return "No longer available: " + req.Event.Layout.Labels(r.Unavailable) + "."
 	}
-	const moneyBack = " If you have taken money for it, give it back"
 	switch {
 	case errors.Is(err, holdfast.HoldExpired):
-		return "The basket has expired, and nothing was sold." + moneyBack + ", or choose the seats again and press the same button."
+		return "The basket has expired, and nothing was sold. " +
+			"If you have taken money for it, give it back, or choose the seats again and press the same button."
 	case errors.Is(err, holdfast.HoldAlreadySold):
-		return "This basket has already been sold, perhaps by a colleague: look under Orders." + moneyBack + "."
+		return "This basket has already been sold, perhaps by a colleague: look under Orders. If you have taken money for it, give it back."
 	}
 	e := *req.explain(err)
 	e.Field = map[string]string{"name": "name", "email": "email address"}[e.Field]
@@ -233,58 +233,12 @@ func (req *request) HasRows() bool {
 // OnlyBasket reports whether sell.js has sent the request, which keeps its map.
 func (req *request) OnlyBasket() bool { return req.Header.Get("Holdfast-Part") == "basket" }
 
-// A sellOption is one way to add tickets without the map.
-type sellOption struct {
-	Text, Price string // Price is that of a single ticket, or empty
-	choose      func(count int) organizer.Selection
-}
-
-// SellOptions lists the best seats, overall and by tier and section, the general-admission sections, and wheelchair spaces.
-func (req *request) SellOptions() []sellOption {
-	e := req.Event
-	var best, tiers, general, sections []sellOption
-	price := func(tier holdfast.TierIndex) string {
-		return locale.English.Money(e.FullPrice(tier, 0))
-	}
-	seated := map[holdfast.TierIndex]bool{}
-	for seat := range holdfast.SeatIndex(e.Spec.Units()) {
-		if at, _ := e.Layout.SeatLocation(seat); !e.Spec.Sections[at.Section].General() {
-			seated[e.Layout.Tier(seat)] = true
-		}
-	}
-	for i, t := range e.Spec.Tiers {
-		if seated[holdfast.TierIndex(i)] && len(seated) > 1 {
-			tiers = append(tiers, sellOption{"Best in " + t.Name, price(holdfast.TierIndex(i)),
-				func(n int) organizer.Selection { return organizer.Selection{Best: n, Tier: t.Name} }})
-		}
-	}
-	for i, s := range e.Spec.Sections {
-		switch {
-		case e.Spec.IsAddOn(holdfast.SectionIndex(i)), e.Sections[i] == holdfast.Counts{}:
-		case s.General():
-			general = append(general, sellOption{s.Name, price(s.Tier.Index()),
-				func(n int) organizer.Selection { return organizer.Selection{General: n, Section: s.Name} }})
-		default:
-			sections = append(sections, sellOption{"Best in section " + s.Name, "",
-				func(n int) organizer.Selection { return organizer.Selection{Best: n, Section: s.Name} }})
-		}
-	}
-	if len(sections) > 0 {
-		best = []sellOption{{"Best seats", "", func(n int) organizer.Selection { return organizer.Selection{Best: n} }}}
-		sections = append(sections[:len(sections)*min(len(sections)-1, 1)], sellOption{"Best seats, split if needed", "",
-			func(n int) organizer.Selection { return organizer.Selection{Best: n, AllowApart: true} }})
-	}
-	if e.Spec.Accessible.Allocation != holdfast.Public {
-		general = append(general, sellOption{"Wheelchair space with companions", "",
-			func(n int) organizer.Selection { return organizer.Selection{Wheelchair: n} }})
-	}
-	return slices.Concat(best, tiers, general, sections)
-}
-
 // An addOn is an add-on with its count in the basket.
 type addOn struct {
 	Name, Field string
 	Count, Max  int
+	Price       holdfast.Money // of one, as the shop offers it
+	TotalMinor  int64
 }
 
 // AddOns lists the event's add-ons for a basket.
@@ -293,10 +247,11 @@ func (req *request) AddOns(h holdfast.Hold) (all []addOn) {
 	for _, section := range e.Spec.AddOns() {
 		tier := e.Spec.Sections[section].Tier.Index()
 		x := addOn{Name: e.Spec.Sections[section].Name, Field: fmt.Sprint("add-on.", section),
-			Max: int(e.Spec.Tiers[tier].PerOrderMax)}
+			Max: int(e.Spec.Tiers[tier].PerOrderMax), Price: e.FullPrice(tier, 0)}
 		for _, t := range h.Tickets {
 			if t.AddOn && t.Tier == tier {
 				x.Count++
+				x.TotalMinor += t.Amounts.Total()
 			}
 		}
 		if x.Count > 0 || e.AvailableIn(section) > 0 {
@@ -322,10 +277,10 @@ func (req *request) Questions(h holdfast.Hold) (all []question) {
 	for q, about := range checkout.StaffQuestionsOf(&h, req.Event, dates) {
 		asked := question{Question: q, Field: checkout.AnswerInput(&q, about), Consent: q.Kind.IsCheckbox()}
 		if about.Seat != nil {
-			asked.Seat = req.Event.Layout.Label(*about.Seat)
+			asked.Seat = req.SeatLabel(*about.Seat)
 		}
 		if at := slices.IndexFunc(req.Dates, func(date *request) bool { return date.Event.Name == about.Date }); at >= 0 {
-			asked.Seat = req.Dates[at].Event.Layout.Label(*about.Seat) + " · " + req.Dates[at].nameInSale()
+			asked.Seat = req.Dates[at].SeatLabel(*about.Seat) + " · " + req.Dates[at].nameInSale()
 		}
 		all = append(all, asked)
 	}
@@ -387,9 +342,10 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 		change.Basket = req.PostFormValue("basket")
 	}
 	var seats []holdfast.SeatIndex
+	removed := req.removedSeats(h)
 	for _, seat := range append(e.Layout.Tickets(h.Seats), marked...) {
 		name := fmt.Sprint(uint32(seat))
-		if !slices.Contains(seats, seat) && req.PostFormValue("remove") != name {
+		if !slices.Contains(seats, seat) && !slices.Contains(removed, seat) {
 			seats = append(seats, seat)
 			change.PriceTypes = append(change.PriceTypes, req.chosenPriceType(req.PostFormValue("type."+name)))
 		}
@@ -397,19 +353,8 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 			return change, apierror.Invalid("seat", "an order has at most %d tickets", holdfast.UnitsPerOrderMax)
 		}
 	}
-	if req.PostFormValue("do") == "add" {
-		options := req.SellOptions()
-		at := slices.IndexFunc(options, func(o sellOption) bool { return o.Text == req.PostFormValue("option") })
-		count, _ := strconv.Atoi(req.PostFormValue("count"))
-		if at < 0 {
-			return change, apierror.Invalid("option", "the event has changed: reload the page")
-		} else if count < 1 || count > holdfast.UnitsPerOrderMax {
-			return change, apierror.Invalid("count", "an order has 1 to %d tickets; sell a larger group in parts",
-				holdfast.UnitsPerOrderMax)
-		}
-		change.Selection = options[at].choose(count)
-		change.Allocation = req.PostFormValue("from")
-		change.PriceTypes = append(change.PriceTypes, slices.Repeat([]string{req.chosenPriceType("")}, count)...)
+	if err := req.addTickets(&change, h); err != nil {
+		return change, err
 	}
 	change.SeatIndexes = seats
 	change.AccessCode = req.PostFormValue("access_code")
@@ -494,12 +439,12 @@ func (d *Dashboard) completeSale(req *request) error {
 	}
 	next := req.sellQuery()
 	if text := strings.TrimSpace(req.PostFormValue("cash")); text != "" && sale.By == holdfast.SoldForCash.String() {
-		given, err := holdfast.ParseMoney(strings.Replace(text, ",", ".", 1), req.Event.Spec.Currency)
-		if err != nil || given.AmountMinor < *cmp.Or(sale.DueMinor, &total) {
+		givenMinor, ok := locale.ParseAmount(text, req.Event.Spec.Currency)
+		if !ok || givenMinor < *cmp.Or(sale.DueMinor, &total) {
 			return req.renderSell(
 				apierror.Invalid("cash", "the cash must be an amount, and not less than the total; nothing was sold"))
 		}
-		next.Set("given", strconv.FormatInt(given.AmountMinor, 10))
+		next.Set("given", strconv.FormatInt(givenMinor, 10))
 	}
 	o, err := organizer.Sell.Call(req.Context(), req.caller(), sale)
 	if err != nil {
@@ -554,7 +499,7 @@ var saleKindTexts = map[string]string{"payment": "Online", "card": "Card termina
 
 // PaidBy returns the label of a payment method, given the name of its holdfast.Tender or SaleKind.
 func (req *request) PaidBy(name string) string {
-	return cmp.Or(saleKindTexts[name], eventinfo.Capitalize(name))
+	return req.translate(cmp.Or(saleKindTexts[name], eventinfo.Capitalize(name)))
 }
 
 // Sells reports whether the user may sell tickets, and settle invoices.

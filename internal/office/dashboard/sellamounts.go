@@ -57,5 +57,16 @@ func (req *request) DonationText(h holdfast.Hold) string {
 	if h.DonationMinor == 0 {
 		return ""
 	}
-	return holdfast.Money{AmountMinor: h.DonationMinor, Currency: req.Event.Spec.Currency}.Decimal()
+	return req.AmountText(holdfast.Money{AmountMinor: h.DonationMinor, Currency: req.Event.Spec.Currency})
+}
+
+// AmountText returns an amount as the reader would type it.
+func (req *request) AmountText(m holdfast.Money) string { return req.Locale().Amount(m) }
+
+// typedAmounts reads a list of amounts, with spaces and perhaps commas between them.
+func typedAmounts(text string) (amounts []string) {
+	for word := range strings.FieldsSeq(strings.ReplaceAll(text, ", ", " ")) {
+		amounts = append(amounts, locale.PlainDecimal(word))
+	}
+	return amounts
 }

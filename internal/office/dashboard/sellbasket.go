@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 )
 
@@ -70,7 +69,7 @@ func (req *request) sellURL(query url.Values, name, hold string) string {
 // nameInSale tells a date from the others of its show.
 func (req *request) nameInSale() string {
 	spec := &req.Event.Spec
-	if when := eventinfo.When(spec, locale.English); when != "" {
+	if when := eventinfo.When(spec, req.Locale()); when != "" {
 		return cmp.Or(spec.Title, spec.Name) + " · " + when
 	}
 	return cmp.Or(spec.Title, spec.Name)

@@ -94,7 +94,7 @@ func (d *Dashboard) vouchersPage(req *request) error {
 
 func voucherShopForm(req *request) organizer.VoucherShopRequest {
 	in := organizer.VoucherShopRequest{Currency: strings.ToLower(strings.TrimSpace(req.PostFormValue("currency"))),
-		TimeZone: req.PostFormValue("time_zone"), Amounts: strings.Fields(strings.ReplaceAll(req.PostFormValue("amounts"), ", ", " ")),
+		TimeZone: req.PostFormValue("time_zone"), Amounts: typedAmounts(req.PostFormValue("amounts")),
 		AnyAmount: req.PostForm.Has("any_amount")}
 	if text := strings.TrimSpace(req.PostFormValue("valid_months")); text != "" {
 		var err error

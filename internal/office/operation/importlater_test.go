@@ -142,7 +142,7 @@ func TestAnswersAreKeptForTheSellersNextFile(t *testing.T) {
 	s.equal("about other headings", questions("venue", heading+",Note"), "[code status]")
 
 	later := importOf("gala", heading, "code-1,Stalls/A/1,booked,none")
-	later.Source = "venue"
+	later.Source = "Venue" // the spelling does not matter
 	later.Statuses = []string{"booked=cancelled"}
 	cancelled := s.load(later)
 	s.equal("a new answer", []any{cancelled.Cancelled, cancelled.Remembered.Columns["code"], len(cancelled.Remembered.Statuses)}, "[1 Strichtext 0]")

@@ -3,9 +3,13 @@ package browser
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"github.com/holdfast-db/holdfast/internal/office/officehttp"
+	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 )
 
 // A cashier sells with the keyboard alone, and then with the mouse, while the waiting room keeps buyers out.
@@ -28,8 +32,8 @@ func TestDashboardSellsAtTheCounter(t *testing.T) {
 	change := strings.TrimPrefix(eval[string](v, `document.querySelector('#change').textContent`), "Change ")
 	v.check("sell-basket")
 	v.do("take the cash", chromedp.KeyEvent(kb.Enter))
-	v.untilText("the sale is confirmed", "#sold", "change")
-	shown := eval[string](v, `document.querySelector('#sold b').textContent.replaceAll(',', '')`)
+	v.untilText("the sale is confirmed", "#sold", "Change")
+	shown := v.text("#sold b")
 	if !strings.HasSuffix(shown, change) {
 		t.Errorf("the page computed %s, and the server %s", change, shown)
 	}
@@ -66,4 +70,35 @@ func TestDashboardSellsAtTheCounter(t *testing.T) {
 	small.do("add a seat", click("[value=add]"))
 	small.untilText("the basket is filled", "#basket", "Total")
 	small.check("sell-phone")
+}
+
+func TestTillKeepsItsTotalAndPayButtonsInView(t *testing.T) {
+	skipIfExternal(t)
+	s := webtest.NewFullShop(t, strings.Replace(clubFile, "capacity: 60", "capacity: 200", 1))
+	link, err := officehttp.DashboardLink(webtest.Secrets, nil, "", "owner@example.org", time.Hour)
+	must(t, err)
+	const inView = `['#total', '[value=cash]', '[value=card]'].every(selector => {
+		const e = document.querySelector(selector), box = e.getBoundingClientRect();
+		return e.contains(document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2));
+	})`
+	for _, v := range []*tab{visit(t, s.URL, desktop), visit(t, s.URL, phone)} {
+		v.open(link)
+		v.open("/dashboard/events/first/sell")
+		v.do("ask for 62 tickets", chromedp.KeyEvent("62"+kb.Enter))
+		v.untilText("they are one line", "#basket", "62 × Good")
+		v.eval("add two", `document.querySelector('[name=tile][value="2 Good"]').click()`)
+		v.untilText("they join the line", "#basket", "64 × Good")
+		v.eval("make all of them children", `{
+			const all = document.querySelector('select.all');
+			all.value = 'Child';
+			all.dispatchEvent(new Event('change', { bubbles: true }));
+		}`)
+		v.untilText("the total follows", "#total", "€2,018.00")
+		v.check("till-64")
+		v.eval("list the tickets, and go to the top", `{ document.querySelector('.item details').open = true; scrollTo(0, 0) }`)
+		v.until("the total and the buttons are in view", inView)
+		v.eval("go to the middle", `scrollTo(0, 1200)`)
+		v.until("they are still in view", inView)
+		v.wellBehaved()
+	}
 }

@@ -1,6 +1,7 @@
 // Keeps the box office's basket up to date without loading the page, and lets the keyboard do a whole sale: a number and
 // Enter adds tickets, and the cash and Enter sells them. The server computes every amount but the change.
 import { newCounterMap } from "./countermap.js";
+import { language, t } from "./texts.js";
 
 const form = document.getElementById("sell");
 const field = (name) => form.elements.namedItem(name);
@@ -25,9 +26,9 @@ function change(pressed) {
     } catch {
       const problem = Object.assign(document.createElement("p"), { className: "notice bad" });
       problem.setAttribute("role", "alert");
-      problem.textContent = "The basket could not be changed. Try again, or reload the page.";
+      problem.textContent = t('The basket could not be changed. Try again, or reload the page.');
       basket().querySelector(".notice")?.remove();
-      basket().prepend(problem);
+      (document.getElementById("pay") ?? basket()).prepend(problem);
     } finally {
       if (--waiting === 0) form.removeAttribute("aria-busy");
     }
@@ -37,22 +38,42 @@ function change(pressed) {
 // show replaces the basket with the answer to the fields that were sent. It keeps the focus, and what the cashier has typed or
 // chosen meanwhile.
 function show(next, sent) {
-  const old = basket(), focus = old.contains(document.activeElement) && document.activeElement.name;
-  for (const input of old.querySelectorAll("select, input:not([type=hidden])")) {
+  const old = basket(), focus = old.contains(document.activeElement) && selectorOf(document.activeElement);
+  for (const input of old.querySelectorAll("select[name], input:not([type=hidden])")) {
     const { value, checked } = input;
-    if (!input.closest("#customer, [name=valid_for]") && value === sent.get(input.name)) continue;
+    if (!input.closest("[data-kept]") && value === sent.get(input.name)) continue;
     const same = next.querySelector(`[name="${input.name}"]`);
     if (same) Object.assign(same, { value, checked });
   }
-  old.querySelectorAll("details").forEach(({ open }, i) => next.querySelectorAll("details")[i]?.toggleAttribute("open", open));
+  for (const { id, open } of old.querySelectorAll("details")) next.querySelector(`#${id}`)?.toggleAttribute("open", open);
   map?.show(next.dataset.seats);
   old.replaceWith(next);
-  if (focus) (next.querySelector(`[name="${focus}"]`) ?? field("count")).focus();
+  enableLineItems();
+  if (focus) refocus(next.querySelector(focus));
   const total = document.getElementById("total"), due = document.getElementById("due");
-  document.getElementById("announce").textContent = total ? `Total ${total.textContent}` : "The basket is empty.";
-  if (due) document.getElementById("announce").append(`, left to pay ${due.textContent}`);
+  const amounts = { total: total?.textContent, due: due?.textContent };
+  const sum = due ? t('Total {total}, left to pay {due}', amounts) : t('Total {total}', amounts);
+  document.getElementById("announce").textContent = total ? sum : t('The basket is empty.');
   rememberHold();
   showChange();
+}
+
+// selectorOf returns a selector for the same control in the next basket.
+function selectorOf(control) {
+  if (control.matches("summary")) return `#${control.parentElement.id} > summary`;
+  if (control.matches("button")) return `button[name="${control.name}"][value="${control.value}"]`;
+  return control.name ? `[name="${control.name}"]` : control.id && `#${control.id}`;
+}
+
+// refocus falls back to the quantity if the control is gone or folded away. On a touch screen that would open the keyboard.
+function refocus(control) {
+  control?.focus();
+  if (document.activeElement !== control && matchMedia("(hover: hover)").matches) field("count").focus();
+}
+
+// enableLineItems enables the lists that set the price type of a whole line item, which they do through its tickets' lists.
+function enableLineItems() {
+  for (const select of basket().querySelectorAll("select.all")) select.disabled = false;
 }
 
 // rememberHold puts the basket into the page's address.
@@ -63,18 +84,30 @@ function rememberHold() {
   history.replaceState(null, "", `${form.action}?${query}`);
 }
 
+// typedAmount reads an amount like locale.ParseAmount: a last separator with few digits after it is the decimal one.
+function typedAmount(text, digits) {
+  const [, whole, fraction = ""] = text.trim().match(new RegExp(`^(.*?)(?:[.,](\\d{0,${digits}}))?$`));
+  const isGrouped = /^\d{1,3}([.,' ]\d{3})+$/.test(whole) && (fraction !== "" || !/^\d+[.,]\d+$/.test(whole));
+  return isGrouped || /^\d+$/.test(whole) ? Number(`${whole.replace(/\D/g, "")}.${fraction}`) : NaN;
+}
+
 function showChange() {
   if (!field("cash")) return;
   const total = field("due").dataset.decimal, digits = total.split(".")[1]?.length ?? 0;
-  const rest = parseFloat(field("cash").value.replace(",", ".")) - total;
-  document.getElementById("change").textContent = isNaN(rest)
-    ? ""
-    : `${rest < 0 ? "Short by" : "Change"} ${Math.abs(rest).toFixed(digits)}`;
+  const rest = typedAmount(field("cash").value, digits) - total;
+  const options = { minimumFractionDigits: digits, maximumFractionDigits: digits };
+  const amount = Math.abs(rest).toLocaleString(language, options);
+  document.getElementById("change").classList.toggle("short", rest < 0);
+  const text = rest < 0 ? t('Short by {amount}', { amount }) : t('Change {amount}', { amount });
+  document.getElementById("change").textContent = isNaN(rest) ? "" : text;
 }
 
 form.addEventListener("input", showChange);
 form.addEventListener("change", ({ target }) => {
-  if (target.name === "without_fees" || (target.closest("#basket") && !target.closest("#customer, [name=valid_for]"))) change();
+  if (target.matches("select.all")) {
+    for (const select of target.closest(".item").querySelectorAll("select[name]")) select.value = target.value;
+  }
+  if (target.name === "without_fees" || (target.closest("#basket") && !target.closest("[data-kept]"))) change();
 });
 form.addEventListener("submit", (event) => {
   const button = event.submitter;
@@ -105,6 +138,7 @@ addEventListener("keydown", ({ key, target, ctrlKey, metaKey, altKey }) => {
 });
 if (document.activeElement === field("count")) field("count").select();
 if (field("hold")) rememberHold();
+enableLineItems();
 showChange();
 
 const venue = document.getElementById("seating");
