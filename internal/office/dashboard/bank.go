@@ -13,9 +13,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/bankstatement"
 	"github.com/holdfast-db/holdfast/internal/input/spreadsheet"
-	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/process/parallel"
@@ -88,7 +88,7 @@ func decideBankEntry(req *request, caller organizer.Caller) error {
 	orders := strings.FieldsFunc(req.PostFormValue("orders"), func(r rune) bool { return r == ';' || r == '\n' })
 	for i, text := range orders {
 		if name, amount, hasAmount := strings.Cut(text, "="); hasAmount {
-			orders[i] = name + "=" + eventform.Decimal(strings.TrimSpace(amount))
+			orders[i] = name + "=" + locale.PlainDecimal(amount)
 		}
 	}
 	entry, err := organizer.AssignBankEntry.Call(req.Context(), caller, organizer.BankAssignment{BankEntryRef: ref, Orders: orders})

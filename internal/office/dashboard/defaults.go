@@ -4,9 +4,10 @@ package dashboard
 
 import (
 	"net/http"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/internal/office/eventform"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 type defaultsPage struct {
@@ -32,16 +33,20 @@ func (d *Dashboard) defaultsPage(req *request) error {
 			return nil
 		}
 		in.Value = typed
-		if in.Control == "decimal" {
-			typed = eventform.Decimal(typed)
-		}
 		return &typed
 	}
 	text := func(value, name, label, example string) *string {
 		return add(value, settingsInput{Name: name, Label: label, Example: example})
 	}
 	number := func(value, name, label, hint string) *string {
-		return add(value, settingsInput{Name: name, Label: label, Hint: hint, Control: "decimal"})
+		typed := add(value, settingsInput{Name: name, Label: label, Hint: hint, Control: "decimal"})
+		switch {
+		case typed == nil:
+			return nil
+		case strings.Contains(name, "percent"):
+			return new(locale.Percentage(*typed))
+		}
+		return new(locale.PlainDecimal(*typed))
 	}
 	tick := func(value bool, name, label string) *bool {
 		typed := add(map[bool]string{true: "yes"}[value], settingsInput{Name: name, Label: label, Control: "tick"})

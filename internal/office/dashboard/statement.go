@@ -2,7 +2,7 @@ package dashboard
 
 import (
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/internal/office/eventform"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
@@ -35,9 +35,9 @@ func (d *Dashboard) setDeduction(req *request) error {
 	if in.Name == "" {
 		done = "The deduction is saved."
 		in.Name = req.PostFormValue("name")
-		in.Amount = eventform.Decimal(req.PostFormValue("amount"))
-		in.Percent = eventform.Decimal(req.PostFormValue("percent"))
-		in.PerTicket = eventform.Decimal(req.PostFormValue("per_ticket"))
+		in.Amount = locale.PlainDecimal(req.PostFormValue("amount"))
+		in.Percent = locale.Percentage(req.PostFormValue("percent"))
+		in.PerTicket = locale.PlainDecimal(req.PostFormValue("per_ticket"))
 		if in.Amount+in.Percent+in.PerTicket == "" {
 			return req.redirectWithError(page, apierror.Invalid("amount", "give an amount or a percentage; nothing was changed"))
 		}

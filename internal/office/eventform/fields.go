@@ -135,10 +135,7 @@ func (k kind) show(value any, zone string) string {
 	return s
 }
 
-var (
-	decimalComma = regexp.MustCompile(`^(\d+),(\d\d?)$`)
-	pageAddress  = regexp.MustCompile(`^(\w+://)?([^/?#]*)`)
-)
+var pageAddress = regexp.MustCompile(`^(\w+://)?([^/?#]*)`)
 
 // parse is the inverse of show. It returns nil for an empty input. It passes on what it cannot convert, for package
 // eventfile to refuse.
@@ -156,8 +153,10 @@ func (k kind) parse(s string) any {
 		return s + "m"
 	case k == hours && err == nil:
 		return s + "h"
-	case k.isDecimal():
-		return Decimal(s)
+	case k == price:
+		return locale.PlainDecimal(s)
+	case k == percent:
+		return locale.Percentage(s)
 	case k == dateTime, k == saleTime:
 		return strings.Replace(s, "T", " ", 1)
 	case k == sites:
@@ -194,20 +193,12 @@ func (f *Form) shown(x field, value string) string {
 	return value
 }
 
-// decimalIn is the inverse of Decimal.
+// decimalIn is the inverse of locale.PlainDecimal.
 func decimalIn(l *locale.Locale, number string) string {
 	if decimalPoint.MatchString(number) {
 		return l.Translate(number)
 	}
 	return number
-}
-
-// Decimal returns an amount or a percentage that someone typed, with a point for a decimal comma.
-func Decimal(typed string) string {
-	if strings.Contains(typed, ",") && strings.Contains(typed, ".") { // one of them separates the thousands
-		return locale.PlainDecimal(typed)
-	}
-	return decimalComma.ReplaceAllString(typed, "$1.$2")
 }
 
 func inMinutes(ms int64) string { return strconv.FormatInt(ms/60_000, 10) }

@@ -336,7 +336,7 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 			mine = withTimeOfDay(name, mine, posted)
 		}
 		if x.kind.isDecimal() {
-			mine = Decimal(mine)
+			mine = locale.PlainDecimal(mine)
 		}
 		switch _, wasShown := loaded[name]; {
 		case x.kind == imageUpload:

@@ -68,7 +68,7 @@ func (f *Form) readSaleTime(name, fixed string, posted url.Values, loaded string
 	if typed == "" {
 		return fixed
 	}
-	amount, err := strconv.ParseFloat(Decimal(typed), 64)
+	amount, err := strconv.ParseFloat(locale.PlainDecimal(typed), 64)
 	relative := ""
 	for _, unit := range distanceUnits {
 		if unit.value == posted.Get(name+unitKey) && err == nil && amount >= 0 && amount < 1e7 {
