@@ -37,6 +37,8 @@ var staffFolders = []string{
 	"internal/office/operation",
 	"internal/office/ordersearch",
 	"internal/office/planeditor",
+	"internal/office/rehearsal/outlook.go",
+	"internal/office/rehearsalhttp/crowd.go",
 	"internal/office/report",
 	"internal/office/staff",
 	"internal/protocol/apierror",
