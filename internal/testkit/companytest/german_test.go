@@ -9,33 +9,61 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
-	"sync"
 	"unicode"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 )
 
-// english knows the catalogues, and takes the capitalized string literals of the company's source for what users wrote.
-var english = sync.OnceValues(func() (*missingvalue.English, error) {
+// newEnglish returns what finds English on the site's German pages. Users have written the texts of its events, the names of
+// its API keys, and the capitalized string literals of the company's source.
+func newEnglish(s *Site) *missingvalue.English {
+	ctx := s.tb.Context()
 	catalogues, err := readAll("../../document/locale/catalogues/de.po", "../../document/locale/catalogues/staff/*.de.po")
-	if err != nil {
-		return nil, err
-	}
-	source, err := readAll("../../simulation/company/*.go", "season_test.go", "voucher_test.go")
-	var byUsers []string
-	var s scanner.Scanner
-	s.Init(token.NewFileSet().AddFile("", -1, len(source)), source, nil, 0)
-	for _, kind, literal := s.Scan(); kind != token.EOF; _, kind, literal = s.Scan() {
+	s.must(err)
+	source, err := readAll("../../simulation/company/*.go", "operations_test.go", "voucher_test.go")
+	s.must(err)
+	byUsers := []string{"accounts", "seasons", "vouchers"}
+	var tokens scanner.Scanner
+	tokens.Init(token.NewFileSet().AddFile("", -1, len(source)), source, nil, 0)
+	for _, kind, literal := tokens.Scan(); kind != token.EOF; _, kind, literal = tokens.Scan() {
 		if text, _ := strconv.Unquote(literal); kind == token.STRING && len(text) > 2 && unicode.IsUpper(rune(text[0])) {
 			byUsers = append(byUsers, text)
 		}
 	}
-	return missingvalue.NewEnglish(string(catalogues), byUsers), err
-})
+	events, err := s.Operator.Events(ctx)
+	s.must(err)
+	for _, summary := range events {
+		e, err := s.Operator.Event(ctx, client.Named(summary.Name))
+		s.must(err)
+		byUsers = appendTexts(byUsers, reflect.ValueOf(e.Spec))
+	}
+	return missingvalue.NewEnglish(string(catalogues), byUsers)
+}
+
+// appendTexts appends the strings in a value, apart from the shortest, which are parts of too many words.
+func appendTexts(texts []string, v reflect.Value) []string {
+	switch v.Kind() {
+	case reflect.String:
+		if v.Len() > 3 {
+			texts = append(texts, v.String())
+		}
+	case reflect.Struct:
+		for i := range v.NumField() {
+			texts = appendTexts(texts, v.Field(i))
+		}
+	case reflect.Slice:
+		for i := range v.Len() {
+			texts = appendTexts(texts, v.Index(i))
+		}
+	}
+	return texts
+}
 
 func readAll(patterns ...string) (content []byte, _ error) {
 	for _, pattern := range patterns {
@@ -59,7 +87,7 @@ var showsDocuments = regexp.MustCompile(`/(email|preview)$`)
 
 // readInGerman loads a page of the dashboard again as a German browser, and checks that none of it is missing or English.
 func (w *walker) readInGerman(p *page) {
-	if !p.isHTML || p.method != http.MethodGet || !strings.HasPrefix(p.url.Path, dashboard.Path+"/") {
+	if w.english == nil || !p.isHTML || p.method != http.MethodGet || !strings.HasPrefix(p.url.Path, dashboard.Path+"/") {
 		return
 	}
 	w.requests++
@@ -78,9 +106,7 @@ func (w *walker) readInGerman(p *page) {
 	if showsDocuments.MatchString(p.url.Path) {
 		return
 	}
-	finder, err := english()
-	w.site.must(err)
-	for _, line := range finder.Find(body) {
+	for _, line := range w.english.Find(body) {
 		if key := "English: " + digits.ReplaceAllString(line, "0"); !w.seen[key] {
 			w.seen[key] = true
 			w.Logf("%s: %s in German has English: %q", w.name, p.url.Path, line)

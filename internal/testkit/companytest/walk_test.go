@@ -20,14 +20,15 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/simulation/company"
 	"github.com/holdfast-db/holdfast/internal/simulation/visitor"
+	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
 )
 
 // Visitors, buyers and staff in each role follow every link and press every button that they are shown. No answer may be
 // a server error, and none may say that there is no such thing or that the person may not do it, or use a programmer's
-// words. The dashboard's pages are also read in German. A new page needs no edit here. The short form tries most links and buttons for one event and one order, and
-// the long form for all.
+// words. The dashboard's pages are also read in German. A new page needs no edit here. The short form tries most links
+// and buttons for one event and one order, and the long form for all.
 func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 	t.Parallel()
 	s := New(t, Small)
@@ -56,10 +57,12 @@ func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 	holder := newWalker(t, site, "a season ticket's holder")
 	holder.start(club.holderLinks(s)...)
 	walkers = append(walkers, holder)
+	english := newEnglish(s)
 	// The owner comes last, because the buttons that only owners have take the most away.
 	for _, role := range slices.Backward(company.Roles) {
 		w := newWalker(t, site, "the "+role.String())
 		w.role = role
+		w.english = english
 		w.thorough = role == holdfast.RoleOwner
 		w.signIn()
 		// Staff try each of the shop's routes once. That must not be from a draft's preview, whose links do not work yet.
@@ -126,8 +129,9 @@ type walker struct {
 	*testing.T
 	*Frontend
 	name     string
-	role     holdfast.UserRole // none for a visitor
-	thorough bool              // opens every page of every event, also in the short form
+	role     holdfast.UserRole     // none for a visitor
+	thorough bool                  // opens every page of every event, also in the short form
+	english  *missingvalue.English // nil for visitors
 	browser  *http.Client
 	routes   *http.ServeMux
 

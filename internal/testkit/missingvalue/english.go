@@ -17,7 +17,8 @@ var (
 	englishFormat = regexp.MustCompile(`[€$£¥]\d|\b\d{1,3}(,\d{3})+\b|\b\d{1,2} (Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)`)
 	// technical matches what is the same in every language: code, addresses, paths and names with dashes or underscores.
 	technical = regexp.MustCompile(`\S*[@/_]\S*|\b[a-z][a-z0-9]*([-.][a-z0-9]+)+\b`)
-	code      = regexp.MustCompile(`(?s)<(code|kbd)\b.*?</(code|kbd)>`)
+	// code matches source code, keys, and lists of time zones.
+	code = regexp.MustCompile(`(?s)<(code|kbd)\b.*?</(code|kbd)>|<select[^>]*name="[^"]*zone".*?</select>`)
 )
 
 // English finds English words and formats. It is safe for concurrent use.
