@@ -30,6 +30,9 @@ func (l *Locale) Translate(english string) string {
 	if l.phrases == nil || len(english) > phraseBytesMax {
 		return english
 	}
+	if t := l.texts[withFirst(english, unicode.ToUpper)]; t != nil && l.texts[english] == nil {
+		return t.Get() // a value of the API that is known as a label
+	}
 	r := phraseReader{Locale: l, read: map[string]reading{}}
 	return r.whole(english).text
 }

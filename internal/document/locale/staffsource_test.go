@@ -22,12 +22,16 @@ const root = "../../../"
 // staffFolders are the packages and files whose texts the dashboard shows.
 var staffFolders = []string{
 	"client/eventfile",
+	"client/organizer/vouchers.go",
 	"fsm/eventspec",
 	"fsm/holdfast/currency.go",
 	"fsm/holdfast/outcome.go",
+	"internal/input/bankstatement",
 	"internal/input/photo",
+	"internal/input/soldtickets",
 	"internal/input/spreadsheet",
 	"internal/input/timezone",
+	"internal/input/venue",
 	"internal/office/bankmatch",
 	"internal/office/dashboard",
 	"internal/office/eventcheck",
@@ -49,7 +53,7 @@ var staffFolders = []string{
 // unread matches the files in staffFolders whose texts the dashboard does not show: checks of what its forms cannot send,
 // and words that are compared.
 var unread = regexp.MustCompile(`testdata|eventspec/(encoding|layout|plan|queuerules|removed|renames|show|spec|tier)\.go|` +
-	`report/surname\.go`)
+	`report/surname\.go|bankstatement/(camt|mt940|ofx|table_words)|venue/spellings`)
 
 // staffSources returns the texts for staff, and the files in which each appears.
 func staffSources(t *testing.T) map[message][]string {
@@ -126,6 +130,9 @@ func (g goTexts) visit(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.ImportSpec, *ast.StructType:
 		return false
+	case *ast.CompositeLit:
+		isHeadings := strings.Contains(g.file, "/input/") && n.Type != nil && strings.HasSuffix(source(n.Type), "]string")
+		return !isHeadings && (n.Type == nil || source(n.Type) != "Row") // a row of the API's table is for the command line
 	case *ast.KeyValueExpr:
 		ast.Inspect(n.Value, g.visit)
 		return false

@@ -18,7 +18,11 @@ func (req *request) CashierName(author string) string {
 	if author == permission.LocalAuthor {
 		return req.translate("the site operator")
 	}
-	return strings.TrimPrefix(apikey.AuthorLabel(author), req.User.Organization+"/")
+	name := strings.TrimPrefix(apikey.AuthorLabel(author), req.User.Organization+"/")
+	if key, isKey := strings.CutPrefix(name, "API key "); isKey {
+		return req.translate("API key") + " " + key
+	}
+	return name
 }
 
 // SeesCashReport reports whether the user may see the cash report.

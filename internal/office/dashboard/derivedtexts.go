@@ -15,11 +15,18 @@ var _ = [][]string{
 	{"Passed", "Skipped"},
 	{"Purchase", "Waitlist entry", "Ballot entry"},
 	{"Card", "Invoice", "Complimentary", "Voucher", "Phase", "Other", "Guests"},
+	{"Kept fees", "Kept price", "Game share"},
+	// The checks of an event, and the fields of a bank's table.
+	{"Times", "Quantities", "Rehearsal", "Cluster", "Printing", "Debit", "Payee", "Text"},
+	// The topics of webhooks.
+	{"Reseated", "Postponed", "Venue changed", "Event changed", "Return withdrawn", "Captured", "Invoiced", "Recalled"},
+	{"Invoice part paid", "Invoice paid", "Payment corrected", "Payment returned", "Payment reversed", "Add ons bought"},
+	{"Game cancelled", "Game detached", "Dispute inquiry", "Dispute lost", "Details changed", "Address changed", "Ban lifted"},
 	// The columns of the season's report.
 	{"Game", "Class", "Single tickets", "No shows", "Average price", "Deferred", "Sold elsewhere"},
 	{"Last attendance", "Last average price", "Last revenue"},
 	// Parts of dates.
-	{"Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun", "time to be announced"},
+	{"Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun", "time to be announced", "Season from {1}"},
 	{"Jan", "Feb", "Mar", "Apr", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"},
 	// What a bank entry fits by, the states of a sale that are constants, and the labels of seats.
 	{"similar reference", locale.Message("reference"), locale.Message("name"), locale.Message("amount")},

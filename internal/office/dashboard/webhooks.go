@@ -31,7 +31,7 @@ func (d *Dashboard) webhooksPage(req *request) (err error) {
 		Hint:    "Leave all unticked to receive every topic.",
 	}
 	for _, topic := range webhook.Topics() {
-		topics.Options = append(topics.Options, settingsOption{Value: topic, Text: strings.ReplaceAll(topic, "_", " ")})
+		topics.Options = append(topics.Options, settingsOption{Value: topic, Text: topicText(topic)})
 	}
 	page := &webhooksPage{settingsForm: settingsForm{Inputs: []*settingsInput{
 		{Name: "url", Label: "Endpoint URL", Control: "url", Example: "https://shop.example.org/hooks"}, topics,
@@ -145,3 +145,8 @@ func deliveryResult(d organizer.Delivery) string {
 	}
 	return "Your server answered " + d.Result
 }
+
+func topicText(topic string) string { return strings.ReplaceAll(topic, "_", " ") }
+
+// TopicText returns the label of a webhook's topic.
+func (req *request) TopicText(topic string) string { return req.translate(topicText(topic)) }

@@ -71,7 +71,10 @@ func SeasonLines(r *organizer.SeasonReport, l *locale.Locale) (headings []string
 		for _, cell := range cells[:texts] {
 			row = append(row, cell.(string))
 		}
+		row[1] = l.Translate(row[1]) // the day
 		rows = append(rows, append(row, StatementLine{Cells: cells[texts:]}.Texts(len(cells)-texts, l)...))
 	}
+	total := rows[len(rows)-1]
+	total[0] = l.Translate(total[0])
 	return headings, rows
 }
