@@ -152,6 +152,10 @@ func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
 		return strings.Contains(emails, "ada@example.org")
 	})
 	tickets := find(t, `href="(http[^"]*/o/[^"]*)"`, emails)
+	attachment := s.shop + strings.ReplaceAll(find(t, `href="(/dashboard/email[^"]*\.pdf)"`, emails), "&amp;", "&")
+	mustContain(t, owner.open(http.StatusOK, attachment), "%PDF-")
+	owner.open(http.StatusNotFound, attachment+"x")
+	stranger.open(http.StatusUnauthorized, attachment)
 	for _, page := range []string{s.shop + "/", s.shop + "/e/" + exampleEvent, s.shop + "/find", tickets, s.shop + "/dashboard/"} {
 		mustContain(t, owner.open(http.StatusOK, page), "Test mode:")
 	}

@@ -18,9 +18,7 @@ import (
 	gomail "github.com/wneessen/go-mail"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/mail/envelope"
-	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/input/yamlfile"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
@@ -199,20 +197,8 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 	if message.HTML != "" {
 		m.AddAlternativeString(gomail.TypeTextHTML, message.HTML)
 	}
-	if message.Tickets != nil {
-		m.AttachReadSeeker(message.TicketsName, bytes.NewReader(message.Tickets),
-			gomail.WithFileContentType(ticket.PDFType))
-	}
-	if message.Invoice != nil {
-		m.AttachReadSeeker(message.InvoiceName, bytes.NewReader(message.Invoice),
-			gomail.WithFileContentType(ticket.PDFType))
-	}
-	if message.BallotReceipt != nil {
-		m.AttachReadSeeker("receipt.json", bytes.NewReader(message.BallotReceipt), gomail.WithFileContentType("application/json"))
-	}
-	if message.Calendar != nil {
-		m.AttachReadSeeker("event.ics", bytes.NewReader(message.Calendar),
-			gomail.WithFileContentType(gomail.ContentType(eventinfo.EmailedCalendarType(message.Calendar))))
+	for _, a := range message.Attachments() {
+		m.AttachReadSeeker(a.Name, bytes.NewReader(a.Data), gomail.WithFileContentType(gomail.ContentType(a.MediaType)))
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()

@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"mime"
 	"net/http"
 	"regexp"
 	"strconv"
@@ -95,6 +96,9 @@ func (d *Dashboard) emailPage(req *request) error {
 	var letters []letter
 	for _, kept := range d.Mailbox.Messages() {
 		if req.FormValue("show") == strconv.FormatInt(kept.At.UnixNano(), 10) {
+			if name := req.FormValue("file"); name != "" {
+				return req.sendAttachment(kept.Message, name)
+			}
 			return req.showEmail(kept.Message)
 		}
 		l := letter{Kept: kept}
@@ -108,4 +112,17 @@ func (d *Dashboard) emailPage(req *request) error {
 		Letters []letter
 		Max     int
 	}{letters, mail.MailboxMax})
+}
+
+// sendAttachment answers with the file of this name that an email has attached.
+func (req *request) sendAttachment(m mail.Message, name string) error {
+	for _, a := range m.Attachments() {
+		if a.Name == name {
+			req.w.Header().Set("Content-Type", a.MediaType)
+			req.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
+			_, _ = req.w.Write(a.Data) // fails only if the browser has disconnected
+			return nil
+		}
+	}
+	return apierror.NotFound("attachment")
 }
