@@ -212,7 +212,7 @@ func TestABuyerChangesAnOrderWithoutJavaScript(t *testing.T) {
 	b.Move(s.Frontend, edge)
 	choice := b.Get(edge, s.Link(first)).Find(`id="change-order" href="([^"]*)"`)
 	b.Get(edge, choice).WantText("Parking", `value="section:Best"`).WantNoText(" checked")
-	b.Form(edge, choice, choice, url.Values{"ticket": {"2"}}).WantRedirect(choice + "&date=first")
+	b.Form(edge, choice, choice, url.Values{"ticket": {"2"}}).WantRedirect(choice + "&date=first&ticket=2")
 
 	review := b.Form(edge, choice, choice, url.Values{"ticket": {"2"}, "target": {"section:Best"}, "add-on-3": {"1"}}).
 		Header.Get("Location")

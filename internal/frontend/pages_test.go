@@ -42,7 +42,10 @@ func TestPagesShowDateVenueAndImage(t *testing.T) {
 		s := g.Serve()
 		b := webtest.NewBrowser(t)
 		for _, path := range []string{"/", "/e/evening", "/e/evening/queue", "/e/evening/seats"} {
-			b.Get(s, path).Want(200).WantText("Friday, 12 March 2027, 18:30", "Old Theatre, 4 Harbour Street, Boston")
+			a := b.Get(s, path).Want(200).WantText("Friday, 12 March 2027, 18:30", "Old Theatre")
+			if got, want := a.Has("4 Harbour Street, Boston"), path == "/e/evening"; got != want {
+				t.Errorf("%s has the address: %t, want %t", path, got, want)
+			}
 		}
 		event := b.Get(s, "/e/evening").Want(200)
 		event.WantText("<p>A <em>new</em> play.</p>", `"startDate":"2027-03-12T18:30:00-05:00"`,

@@ -67,7 +67,8 @@ func TestBallotFromEntryToTicketsWithoutJavaScript(t *testing.T) {
 	s.Decide()
 	s.Page(b, "/ballot").WantText("You've won tickets", "Parkett, row 1", "Reserved for you until").WantNoText("countdown", "refresh\"")
 	s.Submit(b, "action=buy").WantRedirect("/e/evening/checkout")
-	s.Page(b, "/checkout").WantText("Reserved for you until", "Decline the tickets").WantNoText("Change seats", `id="timer"`)
+	s.Page(b, "/checkout").WantText("Reserved for you until", "Decline the tickets", `value="ann@example.org"`).
+		WantNoText("Change seats", `id="timer"`)
 	pay := func() {
 		fields := url.Values{"email": {"ann@example.org"}, "name": {"Ann"}, "action": {"pay"}, "add-on-4": {"1"}}
 		b.Form(s.Frontend, "/e/evening/checkout", "/e/evening/checkout", fields)
@@ -77,7 +78,7 @@ func TestBallotFromEntryToTicketsWithoutJavaScript(t *testing.T) {
 	s.Bank.Pay(s.Page(b, "/checkout").Find(webtest.ClientSecretField), "pm_card_visa")
 	order := b.Get(s.Frontend, "/e/evening/checkout").Want(303).Header.Get("Location")
 	b.Get(s.Frontend, order).Want(200).WantText("Parkett", "Parking")
-	s.Page(b, "/ballot").WantText("Your purchase is complete")
+	s.Page(b, "/ballot").WantText("Your purchase is complete", "We have emailed your tickets")
 }
 
 func TestBallotOffersReturnedSeatsToTheNextEntry(t *testing.T) {

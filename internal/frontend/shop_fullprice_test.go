@@ -140,5 +140,5 @@ func TestWaitingVisitorsSeeThatATierIsSoldOut(t *testing.T) {
 	}
 	must(t, conn.Of(g.Client).Send(t.Context(), g.Event, &command.Block{Seats: all}))
 	webtest.Until(t, "tier A is sold out", func() bool { return available()[0].Available == 0 })
-	b.Get(s, "/e/evening/queue").Want(200).WantText(`data-tier-available="0">none<`)
+	b.Get(s, "/e/evening/queue").Want(200).WantText(`data-tier-available="0">None available<`)
 }

@@ -76,6 +76,26 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	}
 }
 
+func TestASoldOutWaitingRoomKnowsWhoIsOnTheWaitlist(t *testing.T) {
+	spec := webtest.FloorSpec(2)
+	spec.PaymentRules = eventspec.PaymentRules{}
+	spec.Tiers[0].PriceMinor = 0
+	spec.Queue.Enabled = true
+	s := webtest.NewCluster(t, spec).Serve(webtest.WithPersons)
+	buyer := webtest.NewBrowser(t)
+	late := webtest.NewBrowser(t)
+	buyer.Join(s)
+	s.Admit(1)
+	buyer.Poll(s)
+	late.Join(s)
+	buyer.Checkout(s, buyer.Hold(s, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 2}}), webtest.AnnsDetails)
+	webtest.Until(t, "the event is sold out", func() bool { return late.Get(s, "/e/evening/queue").Has("Join the waitlist") })
+	late.Form(s, "/e/evening/waitlist", "/e/evening/waitlist", url.Values{"tickets-0": {"1"}}).Want(303)
+	for _, path := range []string{"/e/evening", "/e/evening/queue"} {
+		late.Get(s, path).WantText("You're on the waitlist", "other buyers give theirs up").WantNoText("Join the waitlist")
+	}
+}
+
 // An address gets offers, which hold seats for hours, only after its owner has confirmed it.
 func TestWaitlistAddressIsConfirmed(t *testing.T) {
 	for _, queued := range []bool{false, true} {
@@ -116,7 +136,14 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 		confirm("evening", box.Link(1), "waitlist. We will email you when")
 		laptop.Get(s, "/e/evening/waitlist").WantText("Leave the waitlist")
 		phone.Get(s, "/e/evening/waitlist").WantText("Leave the waitlist").WantNoText(`name="email"`)
+		webtest.Until(t, "the frontend knows of the hold", func() bool { return phone.Get(s, "/e/evening/seats").Has("Sold out") })
+		phone.Get(s, "/e/evening/seats").WantText("You're on the waitlist").WantNoText("Join the waitlist")
+		if !queued {
+			phone.Get(s, "/e/evening").WantText("You're on the waitlist").WantNoText("Join the waitlist")
+			bot.Get(s, "/e/evening").WantText("Join the waitlist")
+		}
 		phone.Form(s, "/e/evening/waitlist", "/e/evening/waitlist", url.Values{"action": {"leave"}}).Want(303)
+		phone.Get(s, "/e/evening/seats").WantText("Join the waitlist")
 		laptop.Get(s, "/e/evening/waitlist").WantNoText("Leave the waitlist")
 		confirm("evening", box.Link(1), "Leave the waitlist")
 		buyer.API(s, "DELETE", "/api/v1/holds/"+h.ID, nil).Want(204)

@@ -100,6 +100,7 @@ func (s *Server) buildShared() {
 	})
 	s.server = server.New(server.Config{
 		Budget:         s.budget,
+		Client:         cfg.Client,
 		Secret:         cfg.Secret,
 		Events:         s.events,
 		Brands:         s.brands,

@@ -82,15 +82,19 @@ func Contrast(a, b Colour) float64 {
 	return (max(la, lb) + 0.05) / (min(la, lb) + 0.05)
 }
 
+// mix returns the colour with some percent of another.
+func (c Colour) mix(other Colour, percent int) (mixed Colour) {
+	for i := range mixed {
+		mixed[i] = uint8((int(c[i])*(100-percent) + int(other[i])*percent) / 100)
+	}
+	return mixed
+}
+
 // against mixes in as little black or white as gives the colour a contrast on a ground. Mixing keeps the hue.
 func (c Colour) against(ground Colour, contrast float64) Colour {
 	end := ground.ink()
 	for percent := range 100 {
-		var mixed Colour
-		for i := range mixed {
-			mixed[i] = uint8((int(c[i])*(100-percent) + int(end[i])*percent) / 100)
-		}
-		if Contrast(mixed, ground) >= contrast {
+		if mixed := c.mix(end, percent); Contrast(mixed, ground) >= contrast {
 			return mixed
 		}
 	}
@@ -122,6 +126,17 @@ func (c Colour) Palette(dark bool) Palette {
 	return p
 }
 
+// variables returns the colour's Palette as variables of CSS.
+func (c Colour) variables(dark bool) string {
+	p := c.Palette(dark)
+	washAlpha := 0x1a
+	if dark {
+		washAlpha = 0x2e
+	}
+	return fmt.Sprintf("--brand:%s;--on-brand:%s;--accent:%s;--on-accent:%s;--wash:%s%x;",
+		p.Brand, p.OnBrand, p.Accent, p.OnAccent, p.Brand, washAlpha)
+}
+
 // Plate returns the colour to put behind a logo on a light or a dark page, or "" if it needs none.
 func Plate(ink organization.Ink, dark bool) string {
 	switch {
@@ -144,7 +159,7 @@ func stylePath(colour string, ink organization.Ink) string {
 	return ""
 }
 
-var styleName = regexp.MustCompile(`^brand\.([0-9a-f]{6}|none)\.([012])\.css$`)
+var styleName = regexp.MustCompile(`^brand\.([0-9a-f]{6}|none)\.([012])(?:\.([0-9a-f]{6}))?\.css$`)
 
 // StyleSheet returns the file of this name below /static/, or nil if the name is not that of a Look.StyleURL.
 func StyleSheet(name string) []byte {
@@ -152,16 +167,8 @@ func StyleSheet(name string) []byte {
 	if m == nil {
 		return nil
 	}
-	variables := func(dark bool) (css string) {
-		if c, ok := ParseColour(m[1]); ok {
-			p := c.Palette(dark)
-			washAlpha := 0x1a
-			if dark {
-				washAlpha = 0x2e
-			}
-			css = fmt.Sprintf("--brand:%s;--on-brand:%s;--accent:%s;--on-accent:%s;--wash:%s%x;",
-				p.Brand, p.OnBrand, p.Accent, p.OnAccent, p.Brand, washAlpha)
-		}
+	variables := func(dark bool) string {
+		css := eventColours(m[1], m[3], dark)
 		if plate := Plate(organization.Ink(m[2][0]-'0'), dark); plate != "" {
 			return css + "--logo-plate:" + plate
 		}

@@ -72,7 +72,8 @@ func TestBuyWithAnAddOnAndAnswers(t *testing.T) {
 	v.check("add-ons-checkout")
 	v.do("pay", click(`#pay button.large`), whenShown(".tickets .ticket"))
 	v.until("the tickets have the answer and the add-on",
-		`/Ben Vogel[^]*Parking/.test(document.querySelector('.tickets')?.textContent)`)
+		`/Ben Vogel/.test(document.querySelector('.tickets')?.textContent) &&
+		/Parking/.test(document.querySelector('.extras')?.textContent)`)
 	v.wellBehaved()
 }
 

@@ -141,7 +141,7 @@ func TestEmbedWithoutCookiesShowsTheEvent(t *testing.T) {
 	frame.beforeEveryPage("refuse cookies", `Object.defineProperty(document, 'cookie', { get: () => '', set() {} })`)
 	frame.eval("load again", `void location.reload()`)
 	frame.until("the frame has the event, its prices and one button", `document.querySelector('.no-cookies') &&
-		/Moonlight Serenade[^]*from €45.00[^]*Continue in a new tab[^]*Stalls\s+€89.00/.test(document.body.innerText) &&
+		/Moonlight Serenade[^]*from €45.00[^]*Continue in a new tab[^]*Stalls\s+\d+ available\s+€89.00/.test(document.body.innerText) &&
 		[...document.querySelectorAll('button, .button.main')].filter(button => button.offsetParent).length === 1`)
 	site.shoot("embed-without-cookies")
 	frame.pressWhenThere(".action .needs-tab a")

@@ -52,7 +52,8 @@ func TestEnginesBuyATicket(t *testing.T) {
 		w.eval(`(f => void (f.email.value = 'ada@example.org', f.name.value = 'Ada'))(document.forms.pay.elements)`)
 		w.look("engine-5-checkout")
 		w.click("#pay button.large")
-		w.until("the tickets", `/Stalls centre[^]*Parking/.test(document.querySelector('.tickets')?.textContent)`)
+		w.until("the tickets", `/Stalls centre/.test(document.querySelector('.tickets')?.textContent) &&
+			/Parking/.test(document.querySelector('.extras')?.textContent)`)
 		w.look("engine-6-tickets")
 	})
 }

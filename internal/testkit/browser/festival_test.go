@@ -85,12 +85,12 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	guest.until("one order has all three", shows("€195.00"))
 	guest.check("festival-checkout")
 	guest.payWith("pm_card_visa", "ada@example.org")
-	guest.until("there are three codes", `document.querySelectorAll('.ticket [data-code]').length === 3`)
-	guest.untilText("the day ticket names its day", ".ticket:nth-child(2)", "Valid on: "+day(1))
+	guest.until("there are three codes", `document.querySelectorAll('.stub [data-code]').length === 3`)
+	guest.untilText("the day ticket names its day", ".ticket:nth-child(2) .place", day(1))
 	guest.check("festival-tickets")
 	guest.wellBehaved()
 	screens = append(screens, guest.image(".tickets"))
-	codes := eval[[]string](guest, `[...document.querySelectorAll('.ticket [data-code]')].map(code => code.dataset.code)`)
+	codes := eval[[]string](guest, `[...document.querySelectorAll('.stub [data-code]')].map(code => code.dataset.code)`)
 	pass := codes[0]
 	dayTicket := codes[1]
 	camping := codes[2]

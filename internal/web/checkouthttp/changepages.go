@@ -4,12 +4,14 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
@@ -34,10 +36,12 @@ func (s *Service) changePage(r *server.Request, order holdfast.Order, others []p
 	v := page.ChangeView{Action: orders.ChangePath(order.ID, "", token), Date: date.Ref.Name, Others: others,
 		Order: clustersecret.OrderPagePath(order.ID, token)}
 	v.IsPaymentPending = s.cfg.Orders.ExchangeWaits(r, &order)
+	chosen := r.URL.Query() // after an error: see choiceQuery
 	for _, t := range order.Tickets {
 		if order.Allows(t, holdfast.MayExchange, s.cfg.Now()) && (isOtherDate || !t.AddOn) {
-			v.Tickets = append(v.Tickets, page.Option{Value: strconv.Itoa(int(t.Number)),
-				Text: ordersummary.NewTicket(own.Layout, order.Code, t).LabelIn(r.Language())})
+			option := ticketOption(r, own, order, t)
+			option.IsChosen = slices.Contains(chosen["ticket"], option.Value)
+			v.Tickets = append(v.Tickets, option)
 		}
 	}
 	if order.AllowsAny(holdfast.MayExchange, s.cfg.Now()) && len(own.Dates) > 0 {
@@ -59,10 +63,48 @@ func (s *Service) changePage(r *server.Request, order holdfast.Order, others []p
 	v.Frame = p.Frame
 	v.Event = present.EventHead(p)
 	v.Targets = exchangeTargets(p)
+	for i := range v.Targets {
+		v.Targets[i].IsChosen = v.Targets[i].Value == chosen.Get("target")
+	}
 	if order.MayBuyAddOns || isOtherDate {
 		v.AddOns = present.AddOns(p, nil)
 	}
+	for i := range v.AddOns {
+		v.AddOns[i].Count, _ = strconv.Atoi(chosen.Get(v.AddOns[i].Field)) // anything else chooses none
+	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Change(w, v) })
+}
+
+// ticketOption describes a ticket of an order for the event e, so that it can be told from the others.
+func ticketOption(r *server.Request, e *view.Event, order holdfast.Order, t holdfast.Ticket) page.Option {
+	ticket := ordersummary.NewTicket(e.Layout, order.Code, t)
+	option := page.Option{Value: strconv.Itoa(int(t.Number)), Text: ticket.LabelIn(r.Language()),
+		Price: money(order, present.DescribeSeat(e, t).PriceMinor)}
+	days := eventinfo.Days(&e.Spec, present.DaysOfTickets(&e.Spec, []holdfast.Ticket{t}))
+	option.Note = joinNotes(ticket.SeatName.Section, ticket.Category, days, ticket.Name)
+	return option
+}
+
+// joinNotes joins the notes about something, without those that repeat its name or each other.
+func joinNotes(name string, notes ...string) string {
+	isFiller := func(note string) bool { return note == "" || note == name }
+	return strings.Join(slices.Compact(slices.DeleteFunc(notes, isFiller)), " · ")
+}
+
+// choiceQuery returns the query with which the page of a change shows the choices of its submitted form again.
+func choiceQuery(r *server.Request, date *eventcache.Event) string {
+	tickets := r.PostForm["ticket"]
+	query := url.Values{"date": {date.Ref.Name}, "ticket": tickets[:min(len(tickets), holdfast.UnitsPerOrderMax)]}
+	fields := []string{"target"}
+	for _, section := range date.Spec().AddOns() {
+		fields = append(fields, present.AddOnField(section))
+	}
+	for _, field := range fields {
+		if value := r.PostFormValue(field); value != "" && value != "0" {
+			query.Set(field, value)
+		}
+	}
+	return query.Encode()
 }
 
 func money(order holdfast.Order, minor int64) holdfast.Money {
@@ -104,8 +146,9 @@ func exchangeTargets(p *server.PageRequest) (options []page.Option) {
 		for _, section := range sections {
 			if section.General && section.Tier == tier.Index {
 				standing += section.Total
+				note := joinNotes(section.Name, tier.Name, eventinfo.Days(spec, spec.Tiers[tier.Index].Days))
 				options = append(options, page.Option{Value: targetSection + p.Event.Spec().Sections[section.Index].Name,
-					Text: section.Name, Note: eventinfo.Days(spec, spec.Tiers[tier.Index].Days), Price: price})
+					Text: section.Name, Note: note, Price: price})
 			}
 		}
 		if tier.Total > standing {
@@ -143,7 +186,7 @@ func (s *Service) changeForm(r *server.Request, order holdfast.Order) error {
 	}
 	if c.Hold, err = s.holdChange(r, order, &in); err != nil {
 		r.SetErrorNotice(err)
-		return r.SeeOther(orders.ChangePath(order.ID, "", c.token) + "&date=" + date.Ref.Name)
+		return r.SeeOther(orders.ChangePath(order.ID, "", c.token) + "&" + choiceQuery(r, date))
 	}
 	return r.SeeOther(c.path())
 }
@@ -181,18 +224,20 @@ func (s *Service) changeReviewPage(r *server.Request, c change) error {
 	}
 	p := r.NewPage()
 	quote := c.Change
-	v := page.ChangeReviewView{Frame: p.Frame, Event: present.EventHead(p), Action: c.path(), Problem: status.Message,
-		Seats: present.Hold(p, c.Hold).Seats, OldWhen: present.EventHeadOf(p, from.Spec()).Label(),
-		New: money(c.order, quote.NewMinor), Old: money(c.order, -quote.OldMinor), DifferenceMinor: quote.DifferenceMinor,
+	v := page.ChangeReviewView{Frame: p.Frame, Event: present.EventHeadOfHold(p, c.Hold), Action: c.path(), Problem: status.Message,
+		Seats: present.Hold(p, c.Hold).Seats,
+		New:   money(c.order, quote.NewMinor), Old: money(c.order, -quote.OldMinor), DifferenceMinor: quote.DifferenceMinor,
 		Amount: money(c.order, max(quote.DifferenceMinor, -quote.DifferenceMinor))}
 	v.IsRefused = quote.Refused != 0
 	if v.IsRefused && status.Reason == "" { // the text of a refused payment also tells of its refund
 		v.Problem = p.ErrorText(&holdfast.Refusal{Outcome: quote.Refused})
 	}
+	var ending []holdfast.Ticket
 	for _, number := range quote.Tickets {
-		ticket := ordersummary.NewTicket(from.Settings().Layout, c.order.Code, c.order.Tickets[number-1])
-		v.Ending = append(v.Ending, ticket.LabelIn(p.Locale))
+		ending = append(ending, c.order.Tickets[number-1])
+		v.Ending = append(v.Ending, ticketOption(r, from.Settings(), c.order, c.order.Tickets[number-1]))
 	}
+	v.OldWhen = present.EventHeadOf(p, eventinfo.OnDays(from.Spec(), present.DaysOfTickets(from.Spec(), ending))).Label()
 	for _, notice := range quote.Notices {
 		v.Notices = append(v.Notices, ordersummary.ChangeNotice(notice, from.Settings().Layout, p.Locale))
 	}
@@ -212,7 +257,7 @@ func (s *Service) writeChangePayment(p *server.PageRequest, c change, payments c
 	p.Policy.Pay = pay
 	v := page.CheckoutView{
 		Frame:   p.Frame,
-		Event:   present.EventHead(p),
+		Event:   present.EventHeadOfHold(p, c.Hold),
 		State:   page.CheckoutPaying,
 		Hold:    *present.Hold(p, c.Hold),
 		Pay:     pay,

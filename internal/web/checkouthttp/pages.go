@@ -130,6 +130,9 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 		v.Email = c.Email.Unicode()
 		v.Name = cmp.Or(v.Name, c.Name)
 	}
+	if address, ok := s.cfg.SignIn.ConfirmedAddress(p.Request, p.Event.Spec().Organization); ok && v.Email == "" {
+		v.Email = address.Unicode()
+	}
 	v.Promo = draft.Get("promo")
 	var quote ordersummary.Bill
 	err := s.cfg.Codes.UseCode(p.Request, v.Promo, checkout.IsPromoError, func() (err error) {

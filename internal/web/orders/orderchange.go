@@ -5,6 +5,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -49,8 +50,10 @@ func (s *Service) WithOtherExchanges(next func(*server.Request, holdfast.Order, 
 		var others []page.Option
 		for _, part := range parts {
 			if text := s.exchangeText(&part); text != "" && part.order.ID != link.order.ID {
+				spec := part.request.Event.Spec()
+				onDays := eventinfo.OnDays(spec, present.DaysOfTickets(spec, part.order.Tickets))
 				others = append(others, page.Option{Value: ChangePath(part.order.ID, "", part.token), Text: text,
-					Note: eventinfo.TitleAndWhen(part.request.Event.Spec(), r.Language())})
+					Note: eventinfo.TitleAndWhen(onDays, r.Language())})
 			}
 		}
 		return next(r, link.order, others)

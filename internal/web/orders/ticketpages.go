@@ -139,7 +139,9 @@ func describeTicket(p *server.PageRequest, t ticket.Printable) page.Ticket {
 		own := eventinfo.OnDays(&p.View.Event.Spec, t.Days)
 		shown.When = eventinfo.When(own, p.Locale)
 		shown.Doors = eventinfo.TimeOfDay(own.Details.Doors, own, p.Locale)
-		shown.ValidOn = t.ValidOn(p.Locale)
+		if t.DayNames != shown.Section {
+			shown.ValidOn = t.ValidOn(p.Locale)
+		}
 	}
 	if t.Season != nil {
 		e := p.View.Event

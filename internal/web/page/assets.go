@@ -118,7 +118,7 @@ func (a *assets) add(name string, depth int) error {
 	case path.Ext(name) == ".css":
 		raw = []byte(codeLines(source))
 	case path.Ext(name) == ".js":
-		raw = []byte(codeLines(a.locale.Script(source)))
+		raw = []byte(a.locale.Script(source))
 		for _, m := range imports.FindAllSubmatch(raw, -1) {
 			if err := a.add(string(m[2]), depth+1); err != nil {
 				return err
@@ -128,6 +128,9 @@ func (a *assets) add(name string, depth int) error {
 			m := imports.FindSubmatch(found)
 			return []byte(string(m[1]) + " './" + path.Base(a.urls[string(m[2])]) + "'")
 		})
+		if raw, err = minified(string(raw)); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
 	}
 	raw = append(raw, a.suffix...)
 	sum := sha256.Sum256(raw)

@@ -28,7 +28,7 @@ func TestTextsInScriptsAreServedAsWritten(t *testing.T) {
 func TestTheMinifiedScriptHasTheTextsOfAllItsModules(t *testing.T) {
 	a := newPages(t, Config{}).assets[locale.English]
 	script := string(a.served[path.Base(a.urls[bundledScript])].Plain)
-	for _, text := range []string{"Reconnecting. You keep your position.", "One moment …", "Something went wrong. Please try again."} {
+	for _, text := range []string{"None available", "One moment …", "Something went wrong. Please try again."} {
 		if !strings.Contains(script, text) {
 			t.Errorf("the waiting room's script lacks %q", text)
 		}
@@ -58,7 +58,7 @@ const (
 	styleBytesMax  = 12_500
 )
 
-var servedImport = regexp.MustCompile(`(?:from|import) '\./([^']+)'`)
+var servedImport = regexp.MustCompile(`(?:from|import)"\./([^"]+)"`)
 
 // compressedBytes returns the size on the wire of some static files, and of all that they import.
 func compressedBytes(t *testing.T, p *Pages, urls ...string) (total int) {

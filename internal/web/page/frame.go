@@ -110,8 +110,10 @@ type EventHead struct {
 	ShowTitle string
 	// When is the formatted start time at the venue, such as "Friday, 12 March 2027, 19:30", with the end of an event of
 	// several days. Doors is the time at which the doors open.
-	// Where is the venue's name and address. Each may be empty.
+	// Where is the venue's name and city, and VenueName only the name. Each may be empty.
 	When, Doors, Where string
+	VenueName          string
+	Address            string         // the venue's postal address, unless Where is that for lack of a name
 	Venue              string         // the city and the venue's name, for lists of dates
 	Image              *Image         // may be nil
 	Zone               *time.Location // the venue's time zone; nil means UTC
@@ -128,6 +130,11 @@ type EventHead struct {
 	// Optional details that are printed on tickets.
 	Performers                []string
 	ContactName, ContactEmail string
+}
+
+// HasVenueOf reports whether two events take place at the same venue.
+func (h EventHead) HasVenueOf(other EventHead) bool {
+	return h.Where == other.Where && h.Address == other.Address
 }
 
 // Image is an image supplied by the organizer. Its dimensions let the browser reserve space before it loads.
@@ -210,7 +217,7 @@ type Tier struct {
 	Name        string
 	Description string
 	Price       holdfast.Money
-	Others      []PriceType // prices other than the standard one, such as for children
+	Others      []PriceType // prices that differ from the standard one, such as for children
 	// Lowest is the lowest full price that buyers can choose; Price is then the suggestion. It has no currency if the price is fixed.
 	Lowest holdfast.Money
 	Stock
@@ -300,7 +307,7 @@ type AddOn struct {
 	Tier        holdfast.TierIndex
 	Price       holdfast.Money // unit price including fees and tax
 	Count, Max  int            // current and maximum quantity in the hold
-	Days        string         // the days of a festival that it is for; may be empty
+	Days        string         // the days of a festival that it is for; empty unless it is only for some
 }
 
 // QuestionGroup has the organizer's questions for one ticket, or for the whole order.

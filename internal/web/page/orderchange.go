@@ -28,6 +28,7 @@ type ChangeView struct {
 type Option struct {
 	Value, Text, Note string
 	Price             holdfast.Money
+	IsChosen          bool
 }
 
 // ChangeReviewView shows a change before the buyer confirms it: /o/ORDER/change/HOLD.
@@ -36,7 +37,7 @@ type ChangeReviewView struct {
 	Event    EventHead // of the new seats
 	Action   string
 	Seats    []Seat
-	Ending   []string // the labels of the tickets that end, which are for OldWhen
+	Ending   []Option // the tickets that end, which are for OldWhen
 	OldWhen  string
 	Notices  []string       // what the change does not keep, or leaves behind
 	Discount holdfast.Money // what is taken off the new prices

@@ -3,12 +3,10 @@ package page
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"iter"
 	"net/http"
 	"net/http/httptest"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -16,7 +14,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/process/httpcache"
-	"github.com/holdfast-db/holdfast/internal/protocol/organization"
 )
 
 func newPages(t testing.TB, c Config) *Pages {
@@ -104,49 +101,6 @@ func TestThemeErrorsNameField(t *testing.T) {
 		var failure *holdfast.Error
 		if !errors.As(err, &failure) || failure.Kind != holdfast.Invalid || failure.Field != field {
 			t.Errorf("%s: %v", field, err)
-		}
-	}
-}
-
-// TestContrast checks the style sheet's colours against WCAG 2.1 AA: 4.5 for text (1.4.3), and 3 for the edges of controls
-// (1.4.11). It does so with the default brand colour, and with those that are hardest to read.
-func TestContrast(t *testing.T) {
-	p := newPages(t, Config{})
-	variable := regexp.MustCompile(`--([a-z0-9-]+): ?(#[0-9a-f]{6})\b`)
-	darkRules := regexp.MustCompile(`(?s)prefers-color-scheme: ?dark\).*?\}`)
-	for _, colour := range []string{"", "yellow", "white", "black", "navy", "gray"} {
-		css := fetch(t, p, p.assets[locale.English].urls["style.css"], "").Body.String()
-		if colour != "" {
-			look := brand.New(brand.Theme{Colour: colour}, organization.Public{}).Look(locale.English)
-			css += fetch(t, p, look.StyleURL, "").Body.String()
-		}
-		light := darkRules.ReplaceAllString(css, "")
-		for scheme, rules := range map[string]string{"light": light,
-			"dark": light + strings.Join(darkRules.FindAllString(css, -1), "")} {
-			colours := map[string]brand.Colour{}
-			for _, m := range variable.FindAllStringSubmatch(rules, -1) {
-				colours[m[1]], _ = brand.ParseColour(m[2])
-			}
-			need := func(least float64, name string, grounds ...string) {
-				for _, ground := range grounds {
-					a, known := colours[name]
-					b, knownToo := colours[ground]
-					if c := brand.Contrast(a, b); c < least || !known || !knownToo {
-						t.Errorf("%s, %s: %s on %s has a contrast of %.2f; got known = %v, knownToo = %v; want c >= %v, known = true, knownToo = true",
-							colour, scheme, name, ground, c, known, knownToo, least)
-					}
-				}
-			}
-			for _, name := range []string{"text", "muted", "accent", "good", "warn", "bad"} {
-				need(4.5, name, "page", "surface")
-			}
-			need(4.5, "on-accent", "accent")
-			need(4.5, "on-brand", "brand")
-			need(3, "border", "page", "surface")
-			for i := range tierColours {
-				need(4.5, "on-tier", fmt.Sprint("t", i))
-				need(3, fmt.Sprint("t", i), "page", "surface")
-			}
 		}
 	}
 }

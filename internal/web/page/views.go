@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"slices"
@@ -96,9 +97,10 @@ func (e ListedEvent) IsSelling() bool {
 // EventView is an event's page: /e/EVENT.
 type EventView struct {
 	Frame
-	NoWaitlist bool // this visitor cannot join the waitlist
-	AddOns     []AddOn
-	Event      EventHead
+	NoWaitlist   bool // this visitor cannot join the waitlist
+	IsOnWaitlist bool
+	AddOns       []AddOn
+	Event        EventHead
 	// Ends is the time of day at which the event ends. Ends, Performers and the contact fields may be empty.
 	Ends         string
 	Performers   []string
@@ -186,6 +188,7 @@ const (
 type WaitingRoomView struct {
 	Frame
 	SeveralDates bool // the dates of a show share it
+	IsOnWaitlist bool
 	Event        EventHead
 	Screen       Screen
 	Sale         Sale
@@ -288,6 +291,7 @@ type SeatsView struct {
 	Frame
 	SeveralDates bool // other dates share the waiting room
 	NoWaitlist   bool // this visitor cannot join the waitlist
+	IsOnWaitlist bool
 	Event        EventHead
 	Sale         Sale
 	Tiers        []Tier
@@ -316,6 +320,13 @@ type SeatsView struct {
 	ReadOnly bool
 }
 
+// TiersByPrice returns the price categories, the cheapest first.
+func (v SeatsView) TiersByPrice() []Tier {
+	return slices.SortedStableFunc(slices.Values(v.Tiers), func(a, b Tier) int {
+		return cmp.Compare(a.Price.AmountMinor, b.Price.AmountMinor)
+	})
+}
+
 // SeatRequest is a request for the best available seats.
 type SeatRequest struct {
 	Count      int
@@ -334,6 +345,20 @@ type Section struct {
 	Tier     holdfast.TierIndex
 	Stock
 	Total int
+}
+
+// Fullness returns the class with which the map shows how much of a section is left: "none", "few", "some", or "" for
+// most of it. paint.js has the same steps.
+func (s Section) Fullness() string {
+	switch {
+	case s.Available == 0:
+		return "none"
+	case s.OrMore, s.Available*2 >= s.Total:
+		return ""
+	case s.Available*100 >= s.Total*15:
+		return "some"
+	}
+	return "few"
 }
 
 // TicketType is a ticket type in the list of an event without numbered seats.
@@ -376,6 +401,17 @@ const (
 // AsksForInvoice reports whether the buyer has begun to enter an addressee.
 func (v CheckoutView) AsksForInvoice() bool {
 	return slices.ContainsFunc(v.Billing, func(q Question) bool { return q.Value != "" })
+}
+
+// ListedSeats returns the seats to list above the bill. It leaves out tickets of which the bill says everything.
+func (v CheckoutView) ListedSeats() []Seat {
+	if v.State != CheckoutDetails || v.LinkQuery != "" || len(v.OtherDates) > 0 {
+		return v.Hold.Seats
+	}
+	return slices.DeleteFunc(slices.Clone(v.Hold.Seats), func(s Seat) bool {
+		hasField := len(s.Choices) > 0 || s.OwnPrice != nil
+		return s.Number == "" && s.Section == s.Tier && !hasField
+	})
 }
 
 // CheckoutView is the checkout: /e/EVENT/checkout.
@@ -625,6 +661,29 @@ type TicketList struct {
 	CodesAtMs   int64 // when the tickets get their codes, if the event withholds them; otherwise 0
 }
 
+// Cards returns the tickets that are shown in full: those for entry, and vouchers. If there are none, it is the add-ons.
+func (l TicketList) Cards() []Ticket {
+	if cards := slices.DeleteFunc(slices.Clone(l.Tickets), Ticket.takesOneLine); len(cards) > 0 {
+		return cards
+	}
+	return l.Tickets
+}
+
+// AddOns returns the tickets that Cards leaves out.
+func (l TicketList) AddOns() (addOns []Ticket) {
+	for _, t := range l.Tickets {
+		if t.takesOneLine() {
+			addOns = append(addOns, t)
+		}
+	}
+	if len(addOns) == len(l.Tickets) {
+		return nil
+	}
+	return addOns
+}
+
+func (t Ticket) takesOneLine() bool { return t.AddOn && t.Voucher == nil }
+
 // WaitlistView is the waitlist for returned tickets: /e/EVENT/waitlist.
 type WaitlistView struct {
 	Frame
@@ -642,6 +701,7 @@ type WaitlistView struct {
 	Ahead              int
 	Wish               WishForm
 	NeedsEmail         bool
+	Email              string // the address that the visitor has confirmed; may be empty
 	// Offer is a hold on returned tickets that this visitor may buy; nil if there is none.
 	Offer *Hold
 }

@@ -51,14 +51,17 @@ func EventHeadOn(p *server.PageRequest, days holdfast.DaySet) page.EventHead {
 
 // EventHeadOfHold is EventHeadOn for the days of a hold's tickets.
 func EventHeadOfHold(p *server.PageRequest, h holdfast.Hold) page.EventHead {
-	spec := &p.View.Event.Spec
-	var days holdfast.DaySet
-	for _, t := range h.Tickets {
+	return EventHeadOn(p, DaysOfTickets(&p.View.Event.Spec, h.Tickets))
+}
+
+// DaysOfTickets returns the days of a festival on which some tickets admit.
+func DaysOfTickets(spec *eventspec.Spec, tickets []holdfast.Ticket) (days holdfast.DaySet) {
+	for _, t := range tickets {
 		if !t.AddOn && int(t.Tier) < len(spec.Tiers) { // the cached event may be older than the hold
 			days |= spec.Tiers[t.Tier].DaysOf(len(spec.Days))
 		}
 	}
-	return EventHeadOn(p, days)
+	return days
 }
 
 // EventHeadOf is EventHead for any description, which may be of another organization.
@@ -72,9 +75,17 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 		Title: eventinfo.Title(spec),
 		When:  eventinfo.When(spec, p.Locale),
 		Doors: eventinfo.TimeOfDay(spec.Details.Doors, spec, p.Locale),
-		Where: eventinfo.Where(spec),
 		Venue: eventinfo.CityAndVenue(spec),
 		Zone:  timezone.In(0, spec.TimeZone.Name).Location(),
+	}
+	venue := spec.Details.Venue
+	head.VenueName = cmp.Or(venue.Name, eventinfo.PostalAddress(venue))
+	head.Where = head.VenueName
+	if venue.Name != "" {
+		head.Address = eventinfo.PostalAddress(venue)
+		if !strings.Contains(venue.Name, venue.City) {
+			head.Where += ", " + venue.City
+		}
 	}
 	if text := spec.Details.About(); text != "" {
 		head.About = func() template.HTML { return eventinfo.HTML(text) }
@@ -220,8 +231,9 @@ func Tiers(p *server.PageRequest) []page.Tier {
 			Total:       TotalSeats(n),
 			ByBallot:    byBallot,
 			Zone:        zone,
-			Others:      PriceTypes(p, holdfast.TierIndex(i), nil)[1:],
 		}
+		isFullPrice := func(t page.PriceType) bool { return t.Price == tiers[i].Price }
+		tiers[i].Others = slices.DeleteFunc(PriceTypes(p, holdfast.TierIndex(i), nil), isFullPrice)
 		if step := p.View.Event.PriceStep(holdfast.TierIndex(i)); step != nil {
 			tiers[i].Step = step.Name
 			tiers[i].StepUntilMs = step.Until.UnixMs
@@ -355,7 +367,9 @@ func AddOns(p *server.PageRequest, units []holdfast.SeatIndex) (all []page.AddOn
 			Tier:  tier,
 			Name:  e.Spec.Tiers[tier].Name,
 			Price: e.FullPrice(tier, 0),
-			Days:  eventinfo.Days(&e.Spec, e.Spec.Tiers[tier].Days),
+		}
+		if days := e.Spec.Tiers[tier].Days; days.Len() < len(e.Spec.Days) {
+			addOn.Days = eventinfo.Days(&e.Spec, days)
 		}
 		for _, unit := range units {
 			if e.Layout.Tier(unit) == tier {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
@@ -85,6 +86,7 @@ func (s *Service) queuePage(p *server.PageRequest) error {
 		}
 		response := s.entryResponse(p.Request, &entry, status)
 		v.Screen = chooseScreen(status, &p.View)
+		v.IsOnWaitlist = v.Screen == page.ScreenSoldOut && s.isOnWaitlist(p, &entry)
 		v.Entry = queueEntryView(&response)
 		v.Refresh = int((response.NextPollMs + 999) / 1000)
 		if _, err := s.cfg.SignIn.QueueKey(p.Request); err != nil {
@@ -102,6 +104,15 @@ func (s *Service) queuePage(p *server.PageRequest) error {
 	p.Frame.SelfContained = v.Screen == page.ScreenJoin
 	v.SelfContained = p.Frame.SelfContained
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.WaitingRoom(w, v) })
+}
+
+// isOnWaitlist asks the shard only if the visitor's token shows that they can have joined the waitlist.
+func (s *Service) isOnWaitlist(p *server.PageRequest, entry *Entry) bool {
+	if entry.Token.State != queue.TokenWaitlisted && entry.Token.State != queue.TokenAdmitted {
+		return false
+	}
+	record, err := queue.ReadVisitor(p.Context(), s.cfg.Client, p.Event.Ref, entry.Token.Key.Buyer(), client.AllowStale())
+	return err == nil && record.Waitlisted
 }
 
 // waitingRoom returns the part of the waiting room's page that is the same for all visitors.

@@ -18,11 +18,12 @@ func (r *Request) LookUpBrand() *brand.Brand {
 	return r.BrandOf(r.Event.Spec().Organization)
 }
 
-// applyBrand puts the organizer's look into the frame, and translates the page's view of the event.
+// applyBrand puts the look of the organizer and of the poster into the frame, and translates the page's view of the event.
 func (p *PageRequest) applyBrand() {
 	p.Brand = p.LookUpBrand()
 	p.Frame.Theme = p.Brand.Look(p.Locale)
 	if p.View.Event != nil {
 		p.View.Event = p.Brand.Event(p.Locale, p.View.Event)
+		p.applyPoster(p.View.Event.Spec.Details.Poster(), p.Event.Image)
 	}
 }

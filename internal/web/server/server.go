@@ -19,6 +19,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/process/dependency"
@@ -32,6 +33,7 @@ import (
 
 // Config configures a Server. The fields that frontend.Config has too are described there.
 type Config struct {
+	Client *client.Client
 	Secret *clustersecret.Secrets
 	Events *eventcache.Cache
 	Brands *brand.Cache
@@ -64,6 +66,7 @@ type Config struct {
 type Server struct {
 	cfg           Config
 	metrics       *metrics
+	posterColours posterColours
 	perAddress    [rateEnd]*overload.NetworkBuckets
 	holders       *overload.RecentSet[holder] // the visitors who were seen with a hold
 	buyerRequests *overload.Buckets[[32]byte] // those with the class Buyer, by Proof.Key

@@ -87,6 +87,7 @@ func ballotView(p *server.PageRequest, e *entrant) page.BallotView {
 	if len(b.Dates) > 1 { // the ballot is the show's, and the entry names its dates
 		head.When = ""
 		head.Where = ""
+		head.Address = ""
 		head.PostponedFrom = ""
 	}
 	return page.BallotView{

@@ -65,7 +65,8 @@ func (s *Service) eventPage(r *server.Request) error {
 	render := func(w io.Writer, frame page.Frame) error {
 		return s.cfg.Pages.Event(w, s.completeEventView(p, v, frame))
 	}
-	if v.Hold != nil || v.Join.Challenge.Kind != "" || v.Join.Confirmation != nil || v.Join.OpensInMs > 0 {
+	isPersonal := v.Hold != nil || v.IsOnWaitlist
+	if isPersonal || v.Join.Challenge.Kind != "" || v.Join.Confirmation != nil || v.Join.OpensInMs > 0 {
 		return p.Render(http.StatusOK, func(w io.Writer) error { return render(w, p.Frame) })
 	}
 	join := &v.Join
@@ -119,6 +120,7 @@ func (s *Service) personalEventView(p *server.PageRequest) page.EventView {
 		v.Join = s.cfg.Queue.JoinFormView(p)
 	}
 	v.NoWaitlist = !s.mayJoinWaitlist(p, v.InQueue)
+	v.IsOnWaitlist = p.View.AvailableTickets() == 0 && s.isOnWaitlist(p)
 	if !p.View.Event.Offloaded { // otherwise it has no holds, and a node would load its file to say so
 		s.addOpenHold(p, &v)
 	}
@@ -143,7 +145,7 @@ func (s *Service) completeEventView(p *server.PageRequest, v page.EventView, fra
 	v.Event = present.EventHead(p)
 	v.Sale = present.CurrentSale(p)
 	v.Tiers = present.Tiers(p)
-	if !spec.IsSeason() {
+	if !spec.IsSeason() && len(spec.Days) < 2 { // the heading of a festival has its end
 		v.Ends = eventinfo.TimeOfDay(d.Ends, spec, p.Locale)
 	}
 	v.Performers = d.Performers

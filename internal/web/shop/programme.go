@@ -220,8 +220,9 @@ func (s *Service) listedShow(p *server.PageRequest, dates []*holdfast.EventSumma
 				show.EventHead = present.EventHeadOf(p, new(v.Event.Spec.WithShowTexts()))
 			}
 		}
-		if date.Where != show.Where {
+		if !date.HasVenueOf(show.EventHead) {
 			show.Where = ""
+			show.Address = ""
 		}
 		show.Dates = append(show.Dates, date)
 	}
@@ -247,7 +248,7 @@ func (s *Service) otherDates(p *server.PageRequest) []page.ListedEvent {
 	isThisDate := func(e *holdfast.EventSummary) bool { return e.ID == p.Event.Ref.ID }
 	dates := slices.DeleteFunc(slices.Clone(index.datesOf[spec.ShowName()]), isThisDate)
 	show := s.listedShow(p, dates, eventspec.DatesMax)
-	if show.Where != "" && show.Where != present.EventHead(p).Where {
+	if show.Where != "" && !show.HasVenueOf(present.EventHead(p)) {
 		for i := range show.Dates {
 			show.Dates[i].Venue = show.Venue
 		}

@@ -59,6 +59,7 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 		v.Nearest = nearestChoices(p)
 	}
 	v.NoWaitlist = !s.mayJoinWaitlist(p, p.View.Event.Spec.Queue.Enabled && !v.ReadOnly)
+	v.IsOnWaitlist = s.isOnWaitlist(p)
 	h, held := s.OpenHold(p)
 	if !held {
 		h = holdfast.Hold{}
@@ -72,7 +73,7 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 		v.Hold.Seats = WithPriceTypeChoices(p, h, v.Hold.Seats)
 		return p.Render(http.StatusOK, func(w io.Writer) error { return render(w, p.Frame) })
 	}
-	return p.RenderVariant(fmt.Sprint(v.ReadOnly), render)
+	return p.RenderVariant(fmt.Sprint(v.ReadOnly, v.IsOnWaitlist), render)
 }
 
 // signInBeforeSeats returns where a visitor must sign in before they can hold seats, or "". A waiting room has its own form.

@@ -39,6 +39,8 @@ func (s *Service) showPage(p *server.PageRequest) error {
 	v := page.ShowView{Event: present.EventHeadOf(p, new(spec.WithShowTexts())), Dates: show.Dates,
 		Seasons: s.offeredSeasons(p, index.seasonsOf[spec.ShowName()]), WishUnmet: p.URL.Query().Has(choicesField)}
 	v.Event.Where = show.Where
+	v.Event.Address = show.Address
+	p.UseShowPoster()
 	v.PerBuyer = int(spec.HoldRules.SeatsPerBuyer)
 	if p.Event.SharesRoom() {
 		s.addWaitingRoom(p, &v)

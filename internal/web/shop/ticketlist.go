@@ -72,7 +72,9 @@ func ticketTypes(p *server.PageRequest, v *page.SeatsView, held holdfast.Hold) (
 			item.Tier = v.Tiers[at]
 		}
 		days := spec.Tiers[ticketType.Tier].DaysOf(len(spec.Days))
-		item.Days = eventinfo.Days(spec, days)
+		if names := eventinfo.Days(spec, days); names != item.Name {
+			item.Days = names
+		}
 		available := p.View.Available.Tiers[ticketType.Tier]
 		item.Over = available.Reason == eventspec.DayOver
 		if available.Reason == eventspec.DayFull && days.Len() > 1 {
@@ -116,9 +118,20 @@ func ticketLines(p *server.PageRequest, v *page.SeatsView, item *page.TicketType
 			line.Max = min(line.Max, int(priceTypes[priceType.Index].PerOrderMax))
 		}
 		line.Count = min(counts[priceType.Index], line.Max)
-		lines = append(lines, line)
+		if line.Count > 0 || !lacksReduction(p, v.Tiers, item.Section.Tier, priceType.Index) {
+			lines = append(lines, line)
+		}
 	}
 	return lines
+}
+
+// lacksReduction reports whether a price type costs the full price in a tier, although it has its own price in another.
+// One that has no price of its own anywhere only tells buyers apart.
+func lacksReduction(p *server.PageRequest, tiers []page.Tier, tier holdfast.TierIndex, priceType holdfast.PriceTypeIndex) bool {
+	differs := func(tier holdfast.TierIndex) bool {
+		return p.View.Event.FullPrice(tier, priceType) != p.View.Event.FullPrice(tier, 0)
+	}
+	return !differs(tier) && slices.ContainsFunc(tiers, func(t page.Tier) bool { return differs(t.Index) })
 }
 
 // sharedDays returns the days whose capacity several ticket types share.

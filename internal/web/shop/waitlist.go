@@ -296,6 +296,9 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 	}
 	if v.Joinable && v.NeedsEmail {
 		v.Challenge = s.cfg.Bots.View(p)
+		if address, ok := s.cfg.SignIn.ConfirmedAddress(p.Request, p.Event.Spec().Organization); ok {
+			v.Email = address.Unicode()
+		}
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Waitlist(w, v) })
 }
@@ -343,6 +346,9 @@ func (s *Service) waitlistForm(p *server.PageRequest) error {
 		response, err = s.addToWaitlist(p.Request, &entry, JoinWaitlistRequest{
 			Wish: seatwish.FromForm(p.PostForm, p.Event.Spec()), Email: p.PostFormValue("email"),
 			ChallengeAnswer: *botcheck.FormAnswer(p.Request)})
+	}
+	if response.Joined {
+		s.rememberWaitlistEntry(p, entry.Token.Key)
 	}
 	switch {
 	case errors.Is(err, holdfast.SessionRequired):

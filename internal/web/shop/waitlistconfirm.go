@@ -93,17 +93,31 @@ func (s *Service) confirmWaitlistForm(p *server.PageRequest) error {
 		return p.RedirectError(err, "/waitlist")
 	}
 	s.cfg.Mailer.LinkOpened(p.PostFormValue(WaitlistLinkField))
-	p.SetCookie(waitlistCookie(p.Request), s.cfg.Secret.Encrypt(waitlistCookiePurpose(p.Request), wish.Key), server.VisitorLife)
+	s.rememberWaitlistEntry(p, entry.Token.Key)
 	p.SetNotice(page.NoticeSuccess,
 		p.Locale.Text("You're on the waitlist. We will email you when tickets are available for you."))
 	return p.Redirect("/waitlist")
+}
+
+// rememberWaitlistEntry lets the browser's later pages find its entry: see confirmedEntry.
+func (s *Service) rememberWaitlistEntry(p *server.PageRequest, key holdfast.QueueKey) {
+	p.SetCookie(waitlistCookie(p.Request), s.cfg.Secret.Encrypt(waitlistCookiePurpose(p.Request), key[:]), server.VisitorLife)
+}
+
+// isOnWaitlist reports whether this browser has an entry on the waitlist. It asks the shard only if the browser has made one.
+func (s *Service) isOnWaitlist(p *server.PageRequest) bool {
+	if p.IsFirstVisit || p.View.Event.Offloaded {
+		return false
+	}
+	_, _, ok := s.confirmedEntry(p)
+	return ok
 }
 
 func waitlistCookie(r *server.Request) string { return "hf_wait_" + r.Event.Ref.ID.String() }
 
 func waitlistCookiePurpose(r *server.Request) []byte { return []byte(waitlistCookie(r)) }
 
-// confirmedEntry returns the key and the record of the waitlist entry that this browser has confirmed, while it is on the list.
+// confirmedEntry returns the key and the record of the waitlist entry that this browser has made or confirmed, while it is on the list.
 // The browser may only see it and remove it, because another one may have asked for it.
 func (s *Service) confirmedEntry(p *server.PageRequest) (key holdfast.QueueKey, record holdfast.Visitor, ok bool) {
 	plain, ok := s.cfg.Secret.Decrypt(waitlistCookiePurpose(p.Request), p.CookieValue(waitlistCookie(p.Request)))

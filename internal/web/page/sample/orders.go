@@ -94,6 +94,14 @@ func orders() []State {
 	}
 	return []State{
 		order("paid", func(*page.OrderView) {}),
+		order("add-ons", func(v *page.OrderView) {
+			list := &v.Dates[0].TicketList
+			for i, name := range []string{"Parking", "Programme"} {
+				list.Tickets = append(list.Tickets, page.Ticket{Seat: page.Seat{Section: name, AddOn: true, Price: euros(800)},
+					Name: fmt.Sprint("K7M3QXA-", i+3), Code: list.Tickets[0].Code, QR: list.Tickets[0].QR})
+			}
+			list.Tickets[len(list.Tickets)-1].InvalidReason = "Already used"
+		}),
 		order("bounced", func(v *page.OrderView) {
 			v.Bounces = []page.Bounce{{Tickets: "Stalls centre, row F, seat 13", Email: "bob@exmaple.org", Action: "/o/evt_7-12/tickets/2/attendee?t=x"}}
 			v.Dates[0].Tickets[1].InvalidReason = "Transferred"
@@ -165,14 +173,15 @@ func orders() []State {
 		variants("change-", (*page.Pages).Change, func() page.ChangeView {
 			return page.ChangeView{Frame: frame(), Event: Head(), Date: "friday", Action: "/o/1/change?t=x", Order: "/o/1",
 				Dates:   []page.Option{{Value: "friday", Text: "Friday"}, {Value: "saturday", Text: "Saturday"}},
-				Tickets: []page.Option{{Value: "1", Text: "Stalls centre, row F, seat 12"}},
+				Tickets: []page.Option{{Value: "1", Text: "Stalls centre, row F, seat 12", Note: "K7M3QXA-1", Price: euros(8900)}},
 				Others:  []page.Option{{Value: "/o/2/change?t=x", Text: "Exchange Box, row A, seat 1", Note: "Friday"}},
 				Targets: []page.Option{{Value: "tier:Box", Text: "Box", Note: "Best available seats", Price: euros(12_000)}},
 				AddOns:  []page.AddOn{{Field: "add-on-4", Name: "Parking", Price: euros(1200), Max: 2}}}
 		})("choice", func(*page.ChangeView) {}),
 		variants("change-", (*page.Pages).ChangeReview, func() page.ChangeReviewView {
 			return page.ChangeReviewView{Frame: frame(), Event: Head(), Action: "/o/1/change/2", Seats: seats()[:1],
-				Ending: []string{"Balcony, row A, seat 1"}, New: euros(9100), Old: euros(-4000), Amount: euros(5100),
+				Ending: []page.Option{{Text: "Balcony, row A, seat 1", Note: "K7M3QXA-1", Price: euros(4000)}},
+				New:    euros(9100), Old: euros(-4000), Amount: euros(5100),
 				DifferenceMinor: 5100, RemainingMs: 400_000, Discount: euros(900),
 				Notices: []string{"Balcony, row A, seat 2: stays valid for the old date."}}
 		})("review", func(*page.ChangeReviewView) {}),

@@ -50,13 +50,15 @@ func frame() page.Frame { return page.Frame{Nonce: Nonce, CSRF: CSRF} }
 // Head returns the event that all sample pages show.
 func Head() page.EventHead {
 	return page.EventHead{
-		Name:  "moonlight",
-		Title: "Moonlight Serenade",
-		When:  "Saturday, 12 June 2027, 20:00",
-		Doors: "19:00",
-		Where: "Old Theatre, Harbour Street 4, Bristol",
-		Zone:  time.FixedZone("BST", 3600),
-		Image: &page.Image{URL: "/e/moonlight/image?v=0011", Width: 1600, Height: 900},
+		Name:      "moonlight",
+		Title:     "Moonlight Serenade",
+		When:      "Saturday, 12 June 2027, 20:00",
+		Doors:     "19:00",
+		Where:     "Old Theatre, Bristol",
+		VenueName: "Old Theatre",
+		Address:   "Harbour Street 4, Bristol",
+		Zone:      time.FixedZone("BST", 3600),
+		Image:     &page.Image{URL: "/e/moonlight/image?v=0011", Width: 1600, Height: 900},
 		About: func() template.HTML {
 			return "<p>An evening with the <em>Harbour Orchestra</em>: Miller, Ellington, and a late set on the terrace.</p>"
 		},
@@ -184,10 +186,11 @@ func shop() []State {
 	second.Name = "moonlight-2"
 	second.When = "Sunday, 13 June 2027, 20:00"
 	derby := page.EventHead{
-		Name:  "derby",
-		Title: "City Derby",
-		When:  "Monday, 3 May 2027, 19:30",
-		Where: "North Ground",
+		Name:      "derby",
+		Title:     "City Derby",
+		When:      "Monday, 3 May 2027, 19:30",
+		Where:     "North Ground",
+		VenueName: "North Ground",
 	}
 	opera := page.EventHead{Name: "opera", Title: "The Magic Flute"}
 	shows := []page.ListedShow{
@@ -267,6 +270,13 @@ func shop() []State {
 		event("leaderless", func(v *page.EventView) { v.Sale.Leaderless = true }),
 		event("all-reserved", func(v *page.EventView) { v.Sale.Available = 0 }),
 		event("sold-out", func(v *page.EventView) { v.Sale = page.Sale{State: holdfast.SaleOpen, Total: 2840} }),
+		event("on-waitlist", func(v *page.EventView) {
+			v.Sale = page.Sale{State: holdfast.SaleOpen, Total: 2840}
+			v.IsOnWaitlist = true
+		}),
+		event("bare", func(v *page.EventView) {
+			*v = page.EventView{Frame: frame(), Event: opera, Sale: open(), Tiers: Tiers()[1:2]}
+		}),
 		event("more-coming", func(v *page.EventView) {
 			v.Sale = page.Sale{State: holdfast.SaleOpen, Total: 2840, MoreMs: instant, Zone: Head().Zone}
 		}),

@@ -10,6 +10,7 @@ func shows() []State {
 	show := variants("show-", (*page.Pages).Show, func() page.ShowView {
 		v := page.ShowView{Frame: frame(), Event: Head(), PerBuyer: 6, RoomDates: []string{"moonlight", "moonlight-2"}}
 		v.Event.Where = ""
+		v.Event.Address = ""
 		v.Join.Open = true
 		second := Head()
 		second.Name = "moonlight-2"

@@ -67,6 +67,7 @@ export function newMap(plan, venue, page) {
     changed = [];
     layer.style.transform = `translate(${view.x}px,${view.y}px) scale(${view.scale})`;
     placeLetters();
+    $('.key', plan.parentNode).hidden = painter.showsSeats(view.scale);
     pointer.hidden = !venue.stage || overlap(venue.stage.box, inView(10)) && within(inView(10), venue.stage.label);
     if (pointer.hidden) return;
     const [dx, dy] = onScreen(venue.stage.label).map((n, i) => n - middle()[i]);

@@ -5,6 +5,7 @@ import { around, AVAILABLE, overlap, PITCH, SOLD } from './venue.js';
 const SHAPES = ['M-10 0a10 10 0 1 0 20 0a10 10 0 1 0-20 0', 'M-5-9h10q4 0 4 4v10q0 4-4 4h-10q-4 0-4-4v-10q0-4 4-4',
   'M-5.5-9.5h11L11 0 5.5 9.5h-11L-11 0z', 'M-9.5 9V0a9.5 9.5 0 0 1 19 0v9z'];
 const WHEELCHAIR = 'M-1.5-6v5h4.5l2 4.5M-3-2a4 4 0 1 0 5 6', TICK = 'M-4.5 0l3 3 6-6';
+const FADE = { some: 0.55, few: 0.88 }; // how much of its colour a section loses as it fills up
 const COLOURS = ['ground', 'surface', 'text', 'muted', 'border', 'on-tier', 'taken', 'stage', 't0', 't1', 't2', 't3', 't4', 't5', 't6', 't7'];
 
 // endOf returns the place of a row's label, just beyond its first (side 0) or its last seat (side 1).
@@ -129,6 +130,7 @@ export function newPainter(canvas, venue, note) {
 
   // tierOf returns the tier in whose colour a zone shows that it has seats for the buyer, or -1.
   const tierOf = (s, zone) => s.matches[zone.tier] ? zone.tier : s.matches.findIndex((n, tier) => n && !s.zones.some(z => z.tier === tier));
+  const fadeOf = (s, zone) => tierOf(s, zone) >= 0 && FADE[venue.fullness(s, tierOf(s, zone))] || 0;
 
   function paintSeats(box) {
     const rows = venue.rowsIn(box), pitch = k * PITCH / dpr, numbers = [];
@@ -183,9 +185,14 @@ export function newPainter(canvas, venue, note) {
       if (pale) fill(s, 'surface');
       c.globalAlpha = pale ? 0.2 : 1;
       for (const zone of s.zones) fill(zone, tierOf(s, zone) < 0 ? 'taken' : 't' + tierOf(s, zone) % 8, pale ? 1e-3 : 10);
+      c.fillStyle = colour.surface;
+      if (!pale) for (const zone of s.zones) {
+        c.globalAlpha = fadeOf(s, zone);
+        if (c.globalAlpha) c.fill(zone.path); // its edge keeps the whole colour
+      }
       c.globalAlpha = 1;
       const under = s.zones.find(zone => c.isPointInPath(zone.path, s.label[0] * k + ox, s.label[1] * k + oy)) || s.zones[0];
-      writeInto(s, s.name, tierOf(s, under) < 0 ? 'muted' : pale ? 'text' : 'on-tier', note(s));
+      writeInto(s, s.name, tierOf(s, under) < 0 ? 'muted' : pale || fadeOf(s, under) ? 'text' : 'on-tier', note(s));
     }
     if (seats) {
       paintSeats(beyond(45));

@@ -53,6 +53,11 @@ async function keepAwake() {
   wakeLock = await navigator.wakeLock?.request().catch(() => {});
 }
 
+function stock({ available, or_more: isHidden }) {
+  if (!available) return t('None available');
+  return isHidden ? '' : t('{Available} available', { Available: count(available) });
+}
+
 function show(entry) {
   announcePosition(entry);
   showNear(entry);
@@ -60,11 +65,11 @@ function show(entry) {
   const put = (name, text) => $$(`[data-show=${name}]`).forEach(e => { e.textContent = text; });
   put('ahead', entry.ahead >= 0 ? count(entry.ahead) : '…');
   put('wait', range(entry.wait_min_ms, entry.wait_max_ms));
-  put('connection', t('You keep your position if you reload this page or come back later. Have it open when your turn comes.'));
+  $('[data-show=offline]')?.setAttribute('hidden', '');
   entry.tiers.forEach((tier, i) => {
     const price = $(`[data-tier-price="${i}"]`), available = $(`[data-tier-available="${i}"]`);
     if (price && tier.price_minor) price.textContent = money(tier.price_minor, root().dataset);
-    if (available) available.textContent = tier.or_more ? t('yes') : tier.available ? count(tier.available) : t('none');
+    if (available) available.textContent = stock(tier);
   });
   const bar = $('progress[data-show=progress]');
   if (bar) Object.assign(bar, { max: entry.position + 1, value: entry.called_up_to });
@@ -157,10 +162,10 @@ async function poll() {
   if (r.status === 401 && await showOwn() && r.body.error?.code === 'token_expired') return wait(500);
   if (r.status === 403) return showOwn(); // its button says why
   if (!r.ok) {
-    const note = $('[data-show=connection]'), text = t('Reconnecting. You keep your position.');
-    if (note && note.textContent !== text) {
-      note.textContent = text;
-      announce(text);
+    const note = $('[data-show=offline]');
+    if (note?.hidden) {
+      note.hidden = false;
+      announce(note.textContent);
     }
     return wait(jitter(retryAfter(r, 4000)));
   }

@@ -14,8 +14,12 @@ const roundPrice = minor => {
   return whole % 1 ? price(minor) : money(whole, { ...root.dataset, decimals: 0 });
 };
 const tierOf = u => venue.tiers[venue.tier[u]];
-const stock = n => 'stockHidden' in root.dataset && n >= perHold ? t('Available') : t('{Available} available', { Available: count(n) });
-const availability = s => !s.available ? t('No seats match') : s.whole ? t('{count} seats, sold together', { count: s.available }) : stock(s.available);
+const stock = n => n >= venue.stockShown ? t('Available') : t('{Available} available', { Available: count(n) });
+function availability(s) {
+  if (!s.available) return t('No seats match');
+  if (s.whole) return t('{count} seats, sold together', { count: s.available });
+  return s.available >= venue.stockShown && venue.fullness(s) === 'few' ? t('Few left') : stock(s.available);
+}
 const viewNote = u => venue.restricted.has(u) ? ` (${t('restricted view')})` : '';
 
 function name(u) {
@@ -60,7 +64,7 @@ function update(units) {
   for (const s of sections) if (s.listed && s.shown !== s.available) {
     s.shown = s.available;
     s.listed.textContent = availability(s);
-    s.listed.closest('li').classList.toggle('none', !s.available);
+    s.listed.closest('li').className = s.available ? venue.fullness(s) : 'none';
   }
   $('#no-match').hidden = venue.drawn.some(s => s.available);
   map?.update(sections);
@@ -307,12 +311,13 @@ root.addEventListener('change', ({ target }) => {
 const [plan, seats] = await Promise.all([load('/map'), load('/seats')]);
 if (plan && seats) {
   venue = readVenue(plan);
+  venue.stockShown = 'stockHidden' in root.dataset ? perHold : Infinity;
   setStates(seats);
   $('#restricted-view').hidden = !venue.restricted.size;
   for (const entry of $$('#held-units li:has(.remove)')) if (sectionOf(entry.dataset.seat)) venue.mine.add(Number(entry.dataset.seat));
   // The page has the names in the buyer's language.
   for (const e of $$('[data-available]')) Object.assign(venue.sections[e.dataset.available] || {}, { listed: e, name: e.previousElementSibling.textContent });
-  for (const e of $$('.chip small')) Object.assign(venue.tiers[e.parentNode.control.value] || {}, { name: e.textContent });
+  for (const e of $$('.chip small')) Object.assign(venue.tiers[e.closest('label').control.value] || {}, { name: e.textContent });
   $$('.venue .shape').forEach((e, i) => Object.assign(venue.shapes[i] || {}, e.dataset));
   for (const shape of venue.shapes) shape.text = { Stage: t('Stage'), Field: t('Field') }[shape.text] || shape.text;
   if (venue.stage) $('.to-stage span').textContent = venue.stage.text;

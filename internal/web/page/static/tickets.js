@@ -57,6 +57,11 @@ async function update() {
   if (isCopy() && await refresh()) keep();
 }
 
+// Paper has the codes of add-ons too.
+addEventListener('beforeprint', () => {
+  for (const addOn of $$('.extras details')) addOn.open = true;
+});
+
 // Browsers have no service workers without HTTPS, and some none in private windows. A frame's copy could not be
 // opened without the site around it.
 if (top === self && navigator.serviceWorker) {

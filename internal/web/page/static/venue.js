@@ -13,6 +13,7 @@ export function readVenue(venue) {
   const tier = new Uint8Array(n), access = new Uint8Array(n), match = new Uint8Array(n), restricted = new Set(), mine = new Set();
   for (const s of venue.sections) {
     s.rows ??= (s.runs || []).map(run => ({ first: run.first, seats: run.count, tier: s.tier }));
+    s.seats = []; // how many it has, by tier
     for (const row of s.rows) {
       const units = row.units = row.indexes || new Uint32Array(row.seats), course = row.course || [];
       row.section = s;
@@ -20,6 +21,7 @@ export function readVenue(venue) {
         const u = units[i] = row.indexes?.[i] ?? row.first + i;
         rowOf[u] = row;
         tier[u] = row.tiers?.[i] ?? row.tier;
+        s.seats[tier[u]] = (s.seats[tier[u]] || 0) + 1;
       }
       course.forEach(([to, x1, y1], k) => {
         const [from, x0, y0] = course[k - 1] || [to - 1, x1, y1];
@@ -85,7 +87,16 @@ export function readVenue(venue) {
     }
   }
 
+  // fullness returns 'few' or 'some' if so little of a section matches, or of one tier in it, and else ''. A standing area
+  // that hides its stock tells it only below stockShown. page.Section.Fullness has the same steps.
+  function fullness(s, only) {
+    const left = only === undefined ? s.available : s.matches[only];
+    const share = left / (s.seats[only] || s.seats.reduce((sum, seats) => sum + seats, 0));
+    if (share >= 0.5 || s.general && left >= venue.stockShown) return '';
+    return share >= 0.15 ? 'some' : 'few';
+  }
+
   const number = (row, i) => String(row.labels?.[i] ?? row.number + i);
-  return Object.assign(venue, { x, y, rowOf, tier, access, restricted, match, mine, pending: [], shapes, drawn, rowsIn, nearest, filter, number,
+  return Object.assign(venue, { x, y, rowOf, tier, access, restricted, match, mine, pending: [], shapes, drawn, rowsIn, nearest, filter, fullness, number,
     states: new Uint8Array(n), box: boxOf(areas.flatMap(area => area.points)), stage: shapes.find(s => s.stage) });
 }
