@@ -89,8 +89,11 @@ func TestCancellingAShowSendsAPurchaseOneEmail(t *testing.T) {
 	p.Settle()
 	const page = "/dashboard/events/second/date"
 	form := url.Values{"all-dates": {"on"}, "cancel-text": {"Ill"}}
-	p.Owner.Form(p.Frontend, page, page+"/cancel", form).WantText("The dates: first, second.", paid, `name="all-dates"`).
-		WantNoText("Still valid")
+	preview := p.Owner.Form(p.Frontend, page, page+"/cancel", form).WantText(paid, `name="all-dates"`).WantNoText("Still valid")
+	_, dates, _ := strings.Cut(string(preview.Body), `id="cancelled-dates"`)
+	if dates, _, _ = strings.Cut(dates, "</ul>"); strings.Count(dates, "<li>") != 2 {
+		t.Errorf("the preview lists %s, want both dates", dates)
+	}
 	form.Set("confirm", "second")
 	p.Owner.Form(p.Frontend, page, page+"/cancel", form)
 	emails, _ := p.Settle()

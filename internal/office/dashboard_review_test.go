@@ -146,7 +146,7 @@ func TestACancellationNamesItsDates(t *testing.T) {
 	t.Parallel()
 	b := newSite(t).as(holdfast.RoleOwner)
 	addDates(b)
-	b.post(gala+"/date/cancel", "all-dates", "on").want(200, "<li>Wednesday, 13 March 2041, 19:30").lacks("The dates:")
+	b.post(gala+"/date/cancel", "all-dates", "on").want(200, "<li>Wednesday, 13 March 2041, 19:30").lacks("<li>" + secondDate)
 }
 
 func TestTheEditorAndItsReviewSpeakGerman(t *testing.T) {

@@ -74,7 +74,6 @@ func announce[In any](req *request, page announcePage, confirmed bool,
 		return done()
 	}
 	if len(page.Dates) > 0 { // the page lists them by their labels
-		page.Change = strings.TrimSuffix(page.Change, " The dates: "+strings.Join(page.Dates, ", ")+".")
 		if err := req.loadDates(); err != nil {
 			return err
 		}

@@ -32,7 +32,7 @@ func (r *review) describe(req *request, file eventfile.File, plan *organizer.Pla
 			continue
 		}
 		if at := slices.IndexFunc(events, func(e eventspec.Spec) bool { return e.Name == date.Name }); at >= 0 {
-			date.Label = eventinfo.DateLabel(&events[at], req.Locale())
+			date.Label = req.labelAmongDates(events[at])
 		} else {
 			date.Label = req.labelOfDate(date.Name)
 		}
@@ -147,12 +147,21 @@ func (req *request) wording(file *eventfile.File, events []eventspec.Spec) event
 	return w
 }
 
-// labelOfDate returns what pages call one of req.Dates. It returns any other name as it is.
+// labelOfDate returns what pages call one of req.Dates, with its venue only on a tour. It returns any other name as it is.
 func (req *request) labelOfDate(name string) string {
-	if date := req.DateNamed(name); date != nil {
-		return cmp.Or(eventinfo.DateLabel(&date.Event.Spec, req.Locale()), date.Event.Spec.Title, name)
+	date := req.DateNamed(name)
+	if date == nil {
+		return name
 	}
-	return name
+	return cmp.Or(req.labelAmongDates(date.Event.Spec), date.Event.Spec.Title, name)
+}
+
+func (req *request) labelAmongDates(spec eventspec.Spec) string {
+	isTour := slices.ContainsFunc(req.Dates, func(other *request) bool { return other.Event.Spec.Details.Venue != spec.Details.Venue })
+	if !isTour {
+		spec.Details.Venue = eventspec.Venue{}
+	}
+	return eventinfo.DateLabel(&spec, req.Locale())
 }
 
 // withDateLabels replaces the URL slugs of req.Dates in a text by their labels. A slug that is a plain word stays unless a colon

@@ -32,16 +32,6 @@ type check struct {
 	Step                    *eventform.Step // may be nil
 }
 
-func (c check) severity() int {
-	switch {
-	case c.Problem != "":
-		return 2
-	case c.Warning != "":
-		return 1
-	}
-	return 0
-}
-
 // OpensManually reports whether the sale has not opened, and has no schedule that would open it.
 func (req *request) OpensManually() bool {
 	return req.Event.Sale == holdfast.SaleDraft && len(req.Event.Spec.Phases) == 0 && !req.Event.Spec.Queue.Enabled
@@ -62,11 +52,13 @@ func (d *Dashboard) publishPage(req *request) error {
 	}
 	written := req.Event.Spec.WithoutRemoved()
 	page := struct {
-		Checks      []check
+		Checks      []check // problems, and then warnings
+		Passed      []string
 		NoTax       string // the warning beside the button that publishes
 		SeatingPlan *seatingPlanPreview
 		Timeline    []milestone
 	}{SeatingPlan: previewSeatingPlan(&written, req.Locale()), Timeline: timeline(&written, req.Locale())}
+	var problems, warnings []check
 	for _, r := range checks.Checks {
 		if r.Skipped && r.Problem == "" {
 			continue // the operator's checks
@@ -91,9 +83,16 @@ func (d *Dashboard) publishPage(req *request) error {
 		if r.Check == "times" && req.Event.Spec.IsOver(d.Staff.Now().UnixMilli()) {
 			step = eventform.Details
 		}
-		page.Checks = append(page.Checks, check{r.Check, r.Problem, r.Warning, step})
+		switch result := (check{r.Check, r.Problem, r.Warning, step}); {
+		case r.Problem != "":
+			problems = append(problems, result)
+		case r.Warning != "":
+			warnings = append(warnings, result)
+		default:
+			page.Passed = append(page.Passed, r.Check)
+		}
 	}
-	slices.SortStableFunc(page.Checks, func(a, b check) int { return b.severity() - a.severity() })
+	page.Checks = append(problems, warnings...)
 	return req.render("publish", page)
 }
 

@@ -41,6 +41,9 @@ func classPrices(f *Form) (all []field) {
 		for t := 1; t < len(types); t++ {
 			add("type_price."+url.PathEscape(types[t].Name)+"/", types[t].Name, f.spec.NormalPrice(index, holdfast.PriceTypeIndex(t)),
 				"type_prices", types[t].Name)
+			if f.spec.NormalPrice(index, holdfast.PriceTypeIndex(t)) == tier.PriceMinor { // it follows the class's normal price
+				all[len(all)-1].example = "Same"
+			}
 		}
 		if slices.ContainsFunc(f.spec.Prices.Steps, func(step eventspec.PriceStep) bool { return step.Tier.Index() == index }) {
 			add("early_price.", f.l.Text("Early price"), 0, "early_prices")

@@ -59,6 +59,10 @@ func (f *Form) venueOf(d *eventspec.Date) eventspec.Venue {
 func (f *Form) labelOf(d *eventspec.Date) string {
 	spec := eventspec.Spec{TimeZone: eventspec.TimeZone{Name: cmp.Or(d.TimeZone, f.show.Spec.TimeZone.Name)},
 		Details: eventspec.Details{Starts: d.Starts, Venue: f.venueOf(d)}}
+	isTour := slices.ContainsFunc(f.show.Dates, func(other eventspec.Date) bool { return f.venueOf(&other) != f.venueOf(d) })
+	if !isTour {
+		spec.Details.Venue = eventspec.Venue{}
+	}
 	return strings.TrimPrefix(d.Title+" · "+eventinfo.WhenAndWhere(&spec, f.l), " · ")
 }
 

@@ -206,7 +206,6 @@ func (c *Call) announcement(reason holdfast.NotificationReason, scope query.Affe
 	}
 	if err == nil && scope.AllDates {
 		out.Dates, err = c.namesOfDates(affected.Dates)
-		out.Change += " The dates: " + strings.Join(out.Dates, ", ") + "."
 	}
 	if err != nil || affected.Emails == 0 {
 		return out, err
