@@ -70,6 +70,7 @@ func TestSeatsAreHeldAndReleasedOnTheMapOfOneDate(t *testing.T) {
 	f.values["seat"] = []string{"4", "5", "6"}
 	f.send().confirm()
 	s.sell(9)
+	b.get("/dashboard/").want(200, gala+`/edit/prices"`, gala+`/holds"`)
 	page := b.get(gala+"/holds").want(200, "<td>3<td>0<td>0", "seat 10: Sold or in a basket\" disabled", "Wednesday, 13 March 2041, 19:30")
 	plan := page.find(`name="seating" value="(\w+)"`)
 	move := func(how string, seats ...string) []string {

@@ -25,6 +25,8 @@ var _ = [][]string{
 	// The columns of the season's report.
 	{"Game", "Class", "Single tickets", "No shows", "Average price", "Deferred", "Sold elsewhere"},
 	{"Last attendance", "Last average price", "Last revenue"},
+	// The readiness checks whose names are one word.
+	{"Times", "Printing", "Quantities", "Receipts", "Bots", "Cluster", "Email"},
 	// Parts of dates.
 	{"Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun", "time to be announced", "Season from {1}"},
 	{"Jan", "Feb", "Mar", "Apr", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"},
