@@ -74,6 +74,9 @@ func TestAShowsPagesAreUnderItsTitleAndADatesOneLevelBelow(t *testing.T) {
 		"/holds":      "Events | Winter Gala | " + date,
 		"/edit/date":  "Events | Winter Gala | " + date,
 		"/guests":     "Events | Winter Gala | " + date + " | Check-in",
+
+		"/reports/statement":           "Events | Winter Gala | " + date + " | Reports",
+		"/reports/statement?dates=all": "Events | Winter Gala",
 	} {
 		b.get(atBarn+path).part(breadcrumbsPart).matches(linkText, above)
 	}

@@ -85,7 +85,11 @@ func (f *frame) addEvent(req *request) {
 	f.Date = req.dateMenu(season)
 
 	page := req.eventPage()
-	trail := markCurrent(req.eventPath()+page, f.Show, f.Date)
+	menus := [][]menuItem{f.Show, f.Date}
+	if page == statementPath && req.IsShow() && req.URL.Query().Get("dates") == "all" { // only the query says whose it is
+		menus = menus[:1]
+	}
+	trail := markCurrent(req.eventPath()+page, menus...)
 	if len(trail) > 0 {
 		f.addDates(req, dates, strings.TrimPrefix(trail[len(trail)-1].path, req.eventPath()))
 	}
@@ -135,7 +139,7 @@ func renewedSeason(dates []holdfast.EventSummary, requested holdfast.EventID) (s
 func isBelow(path, parent string) bool { return strings.HasPrefix(path+"/", parent+"/") }
 
 // markCurrent finds the item whose path is the longest prefix of path. It marks and returns the items that lead to it, the
-// item itself last.
+// item itself last. Of two items with the same path, the later one counts.
 func markCurrent(path string, menus ...[]menuItem) (trail []*menuItem) {
 	consider := func(items ...*menuItem) {
 		last := items[len(items)-1]

@@ -34,9 +34,10 @@ func (item menuItem) URL() string {
 }
 
 const (
-	datesPath   = "/dates"
-	editPath    = "/edit"
-	oneDatePath = "/edit/date"
+	datesPath     = "/dates"
+	editPath      = "/edit"
+	statementPath = "/reports/statement"
+	oneDatePath   = "/edit/date"
 )
 
 // datePages are about one date, or about an event that has only one.
@@ -61,7 +62,7 @@ var datePages = []menuItem{
 		{Text: "Turnstiles", path: "/turnstiles", roles: owners},
 	}},
 	{Text: "Reports", Icon: iconDocument, path: "/reports", roles: allStaff, Below: []menuItem{
-		{Text: "Settlement statement", path: "/reports/statement", roles: figureReaders},
+		{Text: "Settlement statement", path: statementPath, roles: figureReaders},
 		{Text: "Cash report", path: "/sell/cash-report", roles: organizer.CashReportReaders},
 	}},
 	{Text: "Sale controls", Icon: iconSliders, path: "/controls", roles: seatManagers, Below: []menuItem{
@@ -75,6 +76,7 @@ var datePages = []menuItem{
 var showPages = []menuItem{
 	{Text: "All dates", Icon: iconCalendar, path: datesPath, roles: figureReaders},
 	{Text: "Season report", Icon: iconDocument, path: seasonReportPath, roles: figureReaders},
+	{Text: "Overall statement", Icon: iconBook, path: statementPath, query: "dates=all", roles: figureReaders},
 }
 
 var settingsPages = []menuItem{
