@@ -47,7 +47,7 @@ func (d *Dashboard) setUp(req *request) error {
 		req.Notice = notice{Text: sentence(e), Failed: true}
 		return req.renderStatus(e.Status, "setup", form)
 	}
-	// Ignore the error: the owner can enter the name again under Organization.
+	// Ignore the error: the owner can enter the name again under Settings.
 	_, _ = organizer.UpdateProfile.Call(ctx, d.As([]holdfast.User{owner}, ""),
 		organizer.ProfileUpdate{Name: &form.Organization})
 	return req.startSession(d.Staff.NewSession(ctx, to))

@@ -18,16 +18,14 @@ func (d *Dashboard) statementPage(req *request) error {
 		organizer.Statement
 		Parts  []report.StatementPart
 		Notes  []string
-		Date   string // that of a statement of one date
 		IsShow bool
-	}{statement, report.StatementParts(&statement), report.StatementNotes(&statement), report.DateLabel(&statement.Dates[0]),
-		len(statement.Dates) > 1})
+	}{statement, report.StatementParts(&statement), report.StatementNotes(&statement), len(statement.Dates) > 1})
 }
 
 func (d *Dashboard) setDeduction(req *request) error {
 	in := organizer.DeductionRequest{EventRef: organizer.EventRef{Event: req.Event.ID.String()}, Dates: req.PostFormValue("dates"),
 		Name: req.PostFormValue("remove")}
-	page := "/reports/statement"
+	page := statementPath
 	if in.Dates != "" {
 		page += "?dates=all"
 	}

@@ -219,7 +219,7 @@ func alerts(s *view.Sales) []organizer.Alert {
 	if s.Event.Spec.Status == eventspec.StatusPublished && !s.Event.Over && s.Event.Spec.MissingForReceipts() != nil {
 		all = append(all, organizer.Alert{
 			Title: "Receipts lack the tax rate or the seller",
-			Text: "They cannot be corrected once they are issued. Under Manage › Edit event › Payment and tax, enter the tax rate, " +
+			Text: "They cannot be corrected once they are issued. Under Edit event › Payment and tax, enter the tax rate, " +
 				"which may be 0, and the seller's name and address.",
 		})
 	}
