@@ -30,12 +30,18 @@ func (l *Locale) Translate(english string) string {
 	if l.phrases == nil || len(english) > phraseBytesMax {
 		return english
 	}
-	if t := l.texts[withFirst(english, unicode.ToUpper)]; t != nil && l.texts[english] == nil {
-		return t.Get() // a value of the API that is known as a label
+	label := withFirst(english, unicode.ToUpper) // a value of the API may be known only as a label
+	if t := cmp.Or(l.texts[english], l.texts[label]); t != nil {
+		return t.Get()
 	}
 	r := phraseReader{Locale: l, read: map[string]reading{}}
 	return r.whole(english).text
 }
+
+// suggestedNames are in the catalogues because the editors propose them. Inside a longer text they are an organizer's own.
+var suggestedNames = []string{"Adult", "Child", "Early bird", "General sale", "Season ticket", "Festival pass", "Standard",
+	"Stalls", "Rear stalls", "Balcony", "Floor", "Standing", "Box", "Tables", "Arena", "Theatre", "Stadium", "Camping",
+	"Camp site", "Main gate", "Main entrance"}
 
 // phrases indexes a catalogue for Translate.
 type phrases struct {
@@ -108,7 +114,7 @@ func (r *phraseReader) whole(english string) reading {
 		return found
 	}
 	best := reading{english, lowerCaseLetters(english)}
-	if english == "" || !r.spend(english) {
+	if english == "" || slices.Contains(suggestedNames, english) || !r.spend(english) {
 		return best
 	}
 	r.read[english] = best
@@ -123,6 +129,8 @@ func (r *phraseReader) whole(english string) reading {
 	} else if core != english {
 		inner := r.whole(core)
 		consider(reading{strings.Replace(english, core, inner.text, 1), inner.unknown})
+	} else if t := r.texts[english]; t != nil {
+		best = reading{text: t.Get()}
 	} else if best.unknown > 0 {
 		r.entries(english, consider)
 		r.parts(english, func() bool { return best.unknown == 0 }, consider)

@@ -8,13 +8,14 @@ import (
 func TestFinishedTextsAreTranslated(t *testing.T) {
 	german := Find("de").ForStaff()
 	for english, want := range map[string]string{
-		"The sale is open.":                         "Der Verkauf ist geöffnet.",
-		"Seats blocked: 1,200.":                     "Gesperrte Plätze: 1.200.",
-		"1 ticket":                                  "1 Ticket",
-		"2,000 tickets":                             "2.000 Tickets",
-		"The order does not exist.":                 "Die Bestellung gibt es nicht.",
-		"The sale is open. The message is removed.": "Der Verkauf ist geöffnet. Die Nachricht ist entfernt.",
-		"A refund of €1,400.50 is due.":             "Eine Erstattung von 1.400,50_€ ist fällig.",
+		"The sale is open.":         "Der Verkauf ist geöffnet.",
+		"Seats blocked: 1,200.":     "Gesperrte Plätze: 1.200.",
+		"VAT by rate":               "Mehrwertsteuer nach Satz",
+		"1 ticket":                  "1 Ticket",
+		"2,000 tickets":             "2.000 Tickets",
+		"The order does not exist.": "Die Bestellung gibt es nicht.",
+		"The sale is open. The message is removed.":                   "Der Verkauf ist geöffnet. Die Nachricht ist entfernt.",
+		"A refund of €1,400.50 is due.":                               "Eine Erstattung von 1.400,50_€ ist fällig.",
 		"Amount: give an amount such as 15.00; nothing was changed.":  "Betrag: geben Sie einen Betrag wie 15,00 an; es wurde nichts geändert.",
 		"Reseated from Standing, row A, seat 1 to Box, row B, seat 2": "Umplatziert von Standing, Reihe A, Platz 1 nach Box, Reihe B, Platz 2",
 
@@ -28,6 +29,7 @@ func TestFinishedTextsAreTranslated(t *testing.T) {
 
 		// What users wrote stays.
 		`there is no row "The sale is open."`: "die Reihe „The sale is open.“ gibt es nicht",
+		"Stalls: 5 of 1,200 sold":             "Stalls: 5 von 1.200 verkauft",
 		"Night of Lights":                     "Night of Lights",
 		"Back to Black":                       "Back to Black",
 		`there is no row "{1}"`:               "die Reihe „{1}“ gibt es nicht",
