@@ -245,6 +245,9 @@ func (r *phraseReader) parts(english string, done func() bool, offer func(readin
 		second := r.whole(after)
 		first := r.whole(before)
 		offer(reading{first.text + between + second.text, first.unknown + second.unknown})
+		if label := r.texts[withFirst(after, unicode.ToUpper)]; label != nil && between == ": " {
+			offer(reading{first.text + between + label.Get(), first.unknown})
+		}
 		if between == " (" {
 			second = r.whole("(" + after)
 			offer(reading{first.text + " " + second.text, first.unknown + second.unknown})

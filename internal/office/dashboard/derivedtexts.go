@@ -9,7 +9,7 @@ var _ = [][]string{
 	// States, roles and kinds, as StateText writes them.
 	{"Owner", "Viewer", "Support", "Auditor"},
 	{"Refund failed", "Disputed", "Refund due", "Refund pending", "Unpaid", "Invoice open", "Email failed"},
-	{"Valid", "Not covered", "Detached"},
+	{"Add-on", locale.Message("valid"), "Valid", "Not covered", "Detached"},
 	{"Open", "Closed", "Drawing", "Expired", "Outdated", "Past", "Drafts"},
 	{"Sold", "Given", "Credited", "Spent", "Paid out"},
 	{"Passed", "Skipped"},
@@ -22,6 +22,11 @@ var _ = [][]string{
 	{"Reseated", "Postponed", "Venue changed", "Event changed", "Return withdrawn", "Captured", "Invoiced", "Recalled"},
 	{"Invoice part paid", "Invoice paid", "Payment corrected", "Payment returned", "Payment reversed", "Add ons bought"},
 	{"Game cancelled", "Game detached", "Dispute inquiry", "Dispute lost", "Details changed", "Address changed", "Ban lifted"},
+	// The other subjects of emails in an order's history, its scans, and why a refund has failed.
+	{"Ticket received", "Offered", "Ballot offer", "Ballot lost", "Ballot reminder", "Payment link cancelled"},
+	{"Waitlist message", "Waitlist cancelled", "Bank details changed", "Bank transfer reminder"},
+	{"Voucher replaced", "Voucher expiring", "First right", "First right reminder"},
+	{"Entered at {1}", "Left at {1}", "Turned away at {1}", "Expired card", "Lost or stolen card"},
 	// The columns of the season's report.
 	{"Game", "Class", "Single tickets", "No shows", "Average price", "Deferred", "Sold elsewhere"},
 	{"Last attendance", "Last average price", "Last revenue"},

@@ -216,6 +216,6 @@ func (d *Dashboard) downloadLedger(req *request) error {
 }
 
 // ReceiptName returns what the document of a ledger entry is called, with its number.
-func (o orderView) ReceiptName(entry holdfast.LedgerEntry) string {
-	return receipt.Heading(entry.Kind, entry.Receipt, person.IsInvoice(o.SaleKind, cmp.Or(o.Person, o.Kept.Person)), locale.English)
+func (o orderView) ReceiptName(l *locale.Locale, entry holdfast.LedgerEntry) string {
+	return receipt.Heading(entry.Kind, entry.Receipt, person.IsInvoice(o.SaleKind, cmp.Or(o.Person, o.Kept.Person)), l)
 }

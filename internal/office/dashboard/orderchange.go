@@ -211,7 +211,7 @@ func (p *changePage) render(req *request, marked []holdfast.SeatIndex) error {
 		l.Marked = !l.Disabled && slices.Contains(marked, seat)
 		if date.ID == req.Event.ID && slices.Contains(p.Seats, seat) {
 			l.Class = "own"
-			l.Note = "in this order"
+			l.Note = req.translate("in this order")
 		}
 		return l
 	})

@@ -98,7 +98,7 @@ func (req *request) renderReseat(refused error) error {
 		l.Marked = !l.Disabled && slices.Contains(marked, seat)
 		if slices.Contains(o.Seats, seat) {
 			l.Class = "own"
-			l.Note = "in this order"
+			l.Note = req.translate("in this order")
 		}
 		return l
 	})

@@ -4,6 +4,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
@@ -47,8 +48,11 @@ func (d *Dashboard) setUp(req *request) error {
 		req.Notice = notice{Text: sentence(e), Failed: true}
 		return req.renderStatus(e.Status, "setup", form)
 	}
+	profile := organizer.ProfileUpdate{Name: &form.Organization}
+	if l := req.Locale(); l != locale.English { // a German owner most likely wants German documents
+		profile.Language = &l.Tag
+	}
 	// Ignore the error: the owner can enter the name again under Settings.
-	_, _ = organizer.UpdateProfile.Call(ctx, d.As([]holdfast.User{owner}, ""),
-		organizer.ProfileUpdate{Name: &form.Organization})
+	_, _ = organizer.UpdateProfile.Call(ctx, d.As([]holdfast.User{owner}, ""), profile)
 	return req.startSession(d.Staff.NewSession(ctx, to))
 }

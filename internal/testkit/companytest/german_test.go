@@ -16,19 +16,20 @@ import (
 	"unicode"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 	"github.com/holdfast-db/holdfast/internal/testkit/missingvalue"
 )
 
 // newEnglish returns what finds English on the site's German pages. Users have written the texts of its events, the names of
-// its API keys, and the capitalized string literals of the company's source.
+// its API keys, a consent, a bank entry, and the capitalized string literals of the company's source.
 func newEnglish(s *Site) *missingvalue.English {
 	ctx := s.tb.Context()
 	catalogues, err := readAll("../../document/locale/catalogues/de.po", "../../document/locale/catalogues/staff/*.de.po")
 	s.must(err)
 	source, err := readAll("../../simulation/company/*.go", "operations_test.go", "voucher_test.go")
 	s.must(err)
-	byUsers := []string{"accounts", "seasons", "vouchers"}
+	byUsers := []string{"accounts", "seasons", "vouchers", "Gift ", "Email me news and offers from"}
 	var tokens scanner.Scanner
 	tokens.Init(token.NewFileSet().AddFile("", -1, len(source)), source, nil, 0)
 	for _, kind, literal := tokens.Scan(); kind != token.EOF; _, kind, literal = tokens.Scan() {
@@ -51,7 +52,7 @@ func appendTexts(texts []string, v reflect.Value) []string {
 	switch v.Kind() {
 	case reflect.String:
 		if v.Len() > 3 {
-			texts = append(texts, v.String())
+			texts = append(texts, v.String(), eventinfo.Capitalize(v.String()))
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {

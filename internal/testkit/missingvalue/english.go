@@ -9,7 +9,7 @@ import (
 )
 
 var (
-	letters     = regexp.MustCompile(`\pL+`)
+	wordPattern = regexp.MustCompile(`[\pL\d]+`)
 	placeholder = regexp.MustCompile(`\{\w+\}`)
 	// poText matches a text of a PO file, with its keyword.
 	poText = regexp.MustCompile(`(?m)^(msgid|msgstr)\S* "(.*)"$`)
@@ -37,7 +37,7 @@ func NewEnglish(catalogues string, byUsers []string) *English {
 		if m[1] == "msgstr" {
 			words = translated
 		}
-		for _, word := range letters.FindAllString(placeholder.ReplaceAllString(m[2], ""), -1) {
+		for _, word := range wordPattern.FindAllString(placeholder.ReplaceAllString(m[2], ""), -1) {
 			words[strings.ToLower(word)] = true
 		}
 	}
@@ -59,7 +59,7 @@ func (e *English) Find(page []byte) (lines []string) {
 	isEnglish := func(word string) bool { return e.words[strings.ToLower(word)] && word != strings.ToUpper(word) }
 	for line := range strings.Lines(htmlText(code.ReplaceAll(page, nil))) {
 		line = strings.TrimSpace(e.byUser.Replace(technical.ReplaceAllString(line, "…")))
-		if englishFormat.MatchString(line) || slices.ContainsFunc(letters.FindAllString(line, -1), isEnglish) {
+		if englishFormat.MatchString(line) || slices.ContainsFunc(wordPattern.FindAllString(line, -1), isEnglish) {
 			lines = append(lines, line)
 		}
 	}
