@@ -89,7 +89,8 @@ func TestCancellingAShowSendsAPurchaseOneEmail(t *testing.T) {
 	p.Settle()
 	const page = "/dashboard/events/second/date"
 	form := url.Values{"all-dates": {"on"}, "cancel-text": {"Ill"}}
-	preview := p.Owner.Form(p.Frontend, page, page+"/cancel", form).WantText(paid, `name="all-dates"`).WantNoText("Still valid")
+	preview := p.Owner.Form(p.Frontend, page, page+"/cancel", form).WantText(paid, `name="all-dates"`)
+	preview.WantNoText("Still valid")
 	_, dates, _ := strings.Cut(string(preview.Body), `id="cancelled-dates"`)
 	if dates, _, _ = strings.Cut(dates, "</ul>"); strings.Count(dates, "<li>") != 2 {
 		t.Errorf("the preview lists %s, want both dates", dates)

@@ -69,7 +69,7 @@ func (d *Dashboard) publishPage(req *request) error {
 		if r.Check == "description" && r.Problem != "" {
 			var labels []string
 			for _, field := range req.Event.Spec.MissingFields() {
-				labels = append(labels, "“"+eventform.Label(field, req.Locale())+"”")
+				labels = append(labels, req.Locale().Text("“{name}”", "name", eventform.Label(field, req.Locale())))
 			}
 			r.Problem = "buyers need to know " + strings.Join(labels, ", ")
 		}
