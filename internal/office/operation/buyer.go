@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/store/person"
+	"github.com/holdfast-db/holdfast/internal/store/voucher"
 )
 
 // This file stores and corrects the buyer of a purchase.
@@ -43,11 +44,17 @@ func changeBuyer(c *Call, in *organizer.BuyerChange) error {
 			return err
 		}
 	}
-	err = c.correctBuyer(&o, correction)
-	if err == nil && !address.IsZero() && address != o.Person.Email {
+	if err := c.correctBuyer(&o, correction); err != nil || address.IsZero() {
+		return err
+	}
+	if address != o.Person.Email {
 		c.emailRightsOf(&o.Order)
 	}
-	return err
+	if err := voucher.ReaddressCredit(c, c.DataClient, c.Vault, &c.Event.Spec, o.ID, o.Person.PreviousEmail); err != nil {
+		return &holdfast.Error{Kind: holdfast.Unknown, Op: "change buyer", Err: err,
+			Message: "the order has the new address, but its credit may still have the old one: enter the address again"}
+	}
+	return nil
 }
 
 // renameTicket returns the buyer's answers with another name on a personalized ticket.

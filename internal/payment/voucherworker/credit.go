@@ -40,7 +40,10 @@ func (w Worker) issueCredit(ctx context.Context, e holdfast.Effect) error {
 	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok {
 		return retryAs(refusal.Outcome.String(), err)
 	}
-	return err
+	if err != nil || w.Vault == nil {
+		return err
+	}
+	return voucher.ReaddressCredit(ctx, w.Client, w.Vault, &event.Spec, e.Order) // the address may have been corrected meanwhile
 }
 
 // addBuyer addresses credit, whose order will have an id, to the buyer of the refunded order. Credit without a buyer is emailed to

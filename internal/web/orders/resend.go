@@ -10,6 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
+	"github.com/holdfast-db/holdfast/internal/store/person"
+	"github.com/holdfast-db/holdfast/internal/store/voucher"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
@@ -88,7 +90,7 @@ func (s *Service) emailOrder(r *server.Request, order *holdfast.Order) error {
 // entered, so it leaves this to a payment frontend.
 func (s *Service) changeEmail(r *server.Request, id holdfast.OrderID, to email.Address) (holdfast.EmailHash, error) {
 	if !s.isEdge() {
-		return s.cfg.Persons.ChangeEmail(r.Context(), s.cfg.Client, r.Event.Ref, id, to)
+		return s.storeEmail(r, id, to)
 	}
 	err := s.Calls.Do(r.Context(), func(ctx context.Context) error {
 		return s.cfg.PaymentFrontends.ChangeEmail(ctx, r.Event.Ref.ID, id, to)
@@ -99,6 +101,20 @@ func (s *Service) changeEmail(r *server.Request, id holdfast.OrderID, to email.A
 	s.cfg.Log.Warn("no payment frontend has changed an address", "order", id.String(), "err", err)
 	return holdfast.EmailHash{}, &holdfast.Error{Kind: holdfast.Unavailable,
 		Message: "the address cannot be changed right now; try again"}
+}
+
+// storeEmail gives a new address to an order's buyer, and to the credit of their refunds.
+func (s *Service) storeEmail(r *server.Request, id holdfast.OrderID, to email.Address) (none holdfast.EmailHash, _ error) {
+	ctx := r.Context()
+	before, _, err := s.cfg.Persons.Lookup(ctx, person.StoreOf(s.cfg.Client), r.Event.Ref, id.Hold())
+	if err != nil {
+		return none, err
+	}
+	hash, err := s.cfg.Persons.ChangeEmail(ctx, s.cfg.Client, r.Event.Ref, id, to)
+	if err != nil {
+		return hash, err
+	}
+	return hash, voucher.ReaddressCredit(ctx, s.cfg.Client, s.cfg.Persons, r.Event.Spec(), id, before.PreviousEmail)
 }
 
 func (s *Service) changeEmailForEdge(r *server.Request) error {
