@@ -249,5 +249,5 @@ func (s *state) addMembers(e *event, review *holdfast.Review) {
 			review.Members = append(review.Members, member)
 		}
 	})
-	g.RefundMinor, _, _ = refunds.sums(s)
+	g.RefundMinor = refunds.sums(s, new(holdfast.Affected))
 }

@@ -151,7 +151,7 @@ func (c *checker) checkSaleKindOf(o *orderRecord, h *holdRecord, details *orderD
 		o.Cashier != 0 && !o.Kind.ByStaff() && o.Kind != holdfast.SoldByPayment && o.Kind != holdfast.SoldElsewhere &&
 			o.Kind != holdfast.SoldByVoucher && c.state.changeThatMade(o).Origin == 0:
 		wrong = "an invalid cashier"
-	case c.state.isInvoiced(details) && o.tenderAtSale() != holdfast.TenderInvoice,
+	case c.state.isInvoiced(details) && o.Kind != holdfast.SoldByInvoice && o.Kind != holdfast.SoldByTransfer,
 		!o.Kind.ByStaff() && !c.state.isInvoiced(details) && slices.ContainsFunc(c.state.manualPaymentsOf(o), wasDue):
 		wrong = "payments that it cannot have"
 	case (o.Kind == holdfast.SoldComplimentary || o.Kind == holdfast.SoldElsewhere) && details.Quote.TotalMinor != 0:

@@ -13,6 +13,9 @@ func (s *state) countsEveryOrder() bool { return s.clusterVersion < 2 }
 // countsOfSale is countsOf for an order's first sale, which counts the order too. A payment after a failed one is a sale again.
 func (s *state) countsOfSale(o *orderRecord, sale *entryRecord) orderindex.Sum {
 	counts := s.countsOf(o, sale)
+	if s.isEmptyOrder(o) {
+		return counts
+	}
 	if s.countsEveryOrder() || o.Kind != holdfast.SoldElsewhere && (s.beginsPurchase(o) || s.isOfBasket(o)) {
 		counts.Orders = 1
 	}
@@ -22,7 +25,7 @@ func (s *state) countsOfSale(o *orderRecord, sale *entryRecord) orderindex.Sum {
 // countsOf returns a sum that has only the tickets of one of an order's ledger entries.
 func (s *state) countsOf(o *orderRecord, entry *entryRecord) (counts orderindex.Sum) {
 	countsAll := s.countsEveryOrder()
-	if !countsAll && (o.Kind == holdfast.SoldElsewhere || entry.Kind == holdfast.LedgerExchange) {
+	if s.isEmptyOrder(o) || !countsAll && (o.Kind == holdfast.SoldElsewhere || entry.Kind == holdfast.LedgerExchange) {
 		return counts
 	}
 	isSale := entry.Kind == holdfast.LedgerSale

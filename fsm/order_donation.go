@@ -76,9 +76,9 @@ func (m *Machine) returnDonation(order orderSlot) refundPlans {
 	return plans
 }
 
-// donationsToReturn returns what returnDonation would send through the provider and leave to staff, once the tickets of a forecast
-// are refunded. orders are those of the dates to cancel.
-func (s *state) donationsToReturn(orders []orderSlot, f *refundForecast) (onlineMinor, manualMinor int64) {
+// addDonationsToAffected adds what returnDonation would give back, once the tickets of a forecast are refunded. orders are those
+// of the dates to cancel.
+func (s *state) addDonationsToAffected(a *holdfast.Affected, orders []orderSlot, f *refundForecast) {
 	seen := map[purchaseSlot]bool{}
 	for _, order := range orders {
 		o := s.orders.At(order)
@@ -87,15 +87,8 @@ func (s *state) donationsToReturn(orders []orderSlot, f *refundForecast) (online
 			continue
 		}
 		seen[o.Purchase] = true
-		for _, r := range plans.payOut(s, payoutChoice{}) {
-			if r.waitsForStaff() {
-				manualMinor += r.AmountMinor
-			} else {
-				onlineMinor += r.AmountMinor
-			}
-		}
+		plans.forecastPayouts(s, a)
 	}
-	return onlineMinor, manualMinor
 }
 
 // donationChargedBack returns what chargebacks have taken from an order's donation, and a reversal can give back to it.

@@ -252,10 +252,8 @@ func (sv *StateView) Affected(id holdfast.EventID, allDates bool) (a holdfast.Af
 		}
 		refunds.add(s, o, s.openTickets(o))
 	}
-	_, a.RefundMinor, a.ManualMinor = refunds.sums(s)
-	donatedOnline, donatedToStaff := s.donationsToReturn(orders, &refunds)
-	a.RefundMinor += donatedOnline
-	a.ManualMinor += donatedToStaff
+	refunds.sums(s, &a)
+	s.addDonationsToAffected(&a, orders, &refunds)
 	s.addSeasonTicketsToAffected(&a, dates, holders, buyers)
 	a.Emails = int64(len(buyers))
 	a.Holders = int64(len(holders))

@@ -53,8 +53,10 @@ func (o *orderRecord) tenderAtSale() holdfast.Tender {
 		return holdfast.TenderCash
 	case holdfast.SoldByCard:
 		return holdfast.TenderCard
-	case holdfast.SoldByInvoice, holdfast.SoldByTransfer:
+	case holdfast.SoldByInvoice:
 		return holdfast.TenderInvoice
+	case holdfast.SoldByTransfer:
+		return holdfast.TenderTransfer
 	case holdfast.SoldByExchange:
 		return holdfast.TenderExchange
 	case holdfast.SoldByVoucher, holdfast.SoldAsCredit:
@@ -126,14 +128,30 @@ type reclassification struct {
 	from, to    holdfast.Tender
 }
 
+// tenderBeforePayment returns where an order has the revenue that a manual payment brings in, given the earlier ones. The payments
+// that have made the order of a transfer count as that since its sale.
+func (s *state) tenderBeforePayment(o *orderRecord, earlier []orderPayment) holdfast.Tender {
+	if o.Kind != holdfast.SoldByTransfer {
+		return holdfast.TenderInvoice
+	}
+	rest := s.detailsOf(o).Quote.TotalMinor
+	for _, p := range earlier {
+		rest -= p.AmountMinor - p.SurplusMinor
+		if rest <= 0 {
+			return holdfast.TenderInvoice
+		}
+	}
+	return holdfast.TenderTransfer
+}
+
 // A correction is two payments at one time, so its amount only passes through the other tenders.
-func (p *orderPayment) reclassifications() (all []reclassification) {
+func (p *orderPayment) reclassifications(before holdfast.Tender) (all []reclassification) {
 	add := func(minor int64, from holdfast.Tender) {
 		if minor != 0 {
 			all = append(all, reclassification{atMs: p.AtMs, minor: minor, from: from, to: p.Method.Tender()})
 		}
 	}
-	add(p.AmountMinor-p.SurplusMinor, holdfast.TenderInvoice)
+	add(p.AmountMinor-p.SurplusMinor, before)
 	add(p.SurplusMinor, holdfast.TenderRefundDue)
 	return all
 }
@@ -146,8 +164,9 @@ func (r *refundRecord) reclassification() reclassification {
 // reclassificationsOf returns those of the payments and payouts that staff have recorded for an order.
 func (s *state) reclassificationsOf(o *orderRecord) []reclassification {
 	all := payoutsAmong(s.refundsOf(o))
-	for _, p := range s.manualPaymentsOf(o) {
-		all = append(all, p.reclassifications()...)
+	payments := s.manualPaymentsOf(o)
+	for i, p := range payments {
+		all = append(all, p.reclassifications(s.tenderBeforePayment(o, payments[:i]))...)
 	}
 	return all
 }

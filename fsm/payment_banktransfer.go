@@ -362,6 +362,20 @@ func answerBankTransfers(m *Machine, c *query.Call, q query.BankTransfersRequest
 	return part, err
 }
 
+func answerTransfersOfAddress(m *Machine, c *query.Call, q query.TransfersOfAddressRequest) (found []query.EventTransfer, _ error) {
+	for _, e := range m.state.events {
+		if e.expected.addresses[q.EmailHash] == 0 {
+			continue
+		}
+		for _, x := range e.Expected {
+			if x.isOpenTransfer() && x.Transfer.EmailHash == q.EmailHash {
+				found = append(found, query.EventTransfer{Event: e.id, Name: e.spec.Name, PaymentLink: m.expectedView(c, e, x)})
+			}
+		}
+	}
+	return found, nil
+}
+
 func (e *event) selectTransfers(q *query.BankTransfersRequest) (selected []*expectedPayment) {
 	for _, reference := range q.References {
 		if hold, ok := e.expected.byReference[reference]; ok && !e.findExpected(hold).isUnconfirmed() {

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -8,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
-// This file books the money of a bank transfer until it has an order. That order is an invoice which its first payments settle at
+// This file books the money of a bank transfer until it has an order. That order expects a payment, which its first ones settle at
 // once. Money that buys nothing gets an order too, which is cancelled from the start, so all of it is a surplus. From then on
 // payment_manual.go takes over.
 
@@ -48,6 +49,16 @@ func (e *event) reclassificationsOfParts() (all []reclassification) {
 		}
 	}
 	return all
+}
+
+// partsMinor returns the money of an event's open transfers.
+func (e *event) partsMinor() (minor int64) {
+	for _, x := range e.Expected {
+		if !x.isLink() {
+			minor += x.Transfer.receivedMinor()
+		}
+	}
+	return minor
 }
 
 // receivedMinor returns the money that the transfer has, and no order yet.
@@ -96,7 +107,12 @@ func (s *state) hasBoughtNothing(h *holdRecord) bool {
 		return false
 	}
 	o := s.orders.At(h.Order)
-	return o.Kind == holdfast.SoldByTransfer && s.orderDetails.Has(o.Details) && !s.isInvoiced(s.orderDetails.At(o.Details))
+	return s.orderDetails.Has(o.Details) && s.isEmptyOrder(o)
+}
+
+// isEmptyOrder reports whether an order is one of makeEmptyOrder. Any other order of a transfer has a price.
+func (s *state) isEmptyOrder(o *orderRecord) bool {
+	return o.Kind == holdfast.SoldByTransfer && s.detailsOf(o).Quote.TotalMinor == 0
 }
 
 // findBankTransfer returns the confirmed transfer that makes, or has made, an order. It returns nil if there is none.
@@ -114,6 +130,7 @@ func (m *Machine) receiveBankTransfer(e *event, x *expectedPayment, c *command.R
 	s := &m.state
 	due := x.dueMinor()
 	p := newManualPayment(c, due)
+	p.Reference = newReference(cmp.Or(c.Reference, x.Transfer.Reference.String()))
 	isPart := !x.hasEnded() && p.AmountMinor < due
 	switch {
 	case c.IsReturnedRefund:

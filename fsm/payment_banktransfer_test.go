@@ -105,6 +105,7 @@ func TestTransferGivesTheOrderWithItsMoney(t *testing.T) {
 	}
 	equal(t, "the rest", s.transferNow(order.Hold()).Transfer.DueMinor, 6000)
 	equal(t, "booked", s.bookedByTransfer(), 4000)
+	equal(t, "part payments", s.figures().PartPaymentsMinor, 4000)
 	equal(t, "cash report", s.cashReport(0, math.MaxInt64), "[{ transfer eur 0 0 0 4000 0 0}]")
 	s.must(holdfast.HoldAwaitsTransfer, &command.BeginPayment{Buyer: buyerNo(1), Hold: order.Hold(), Attempt: 1, Amount: eur(10_000)})
 	s.skipTo(noonOf(nextTuesday - 1))
@@ -120,9 +121,18 @@ func TestTransferGivesTheOrderWithItsMoney(t *testing.T) {
 	equal(t, "cash report", s.cashReport(0, math.MaxInt64), "[{ transfer eur 0 0 0 10500 0 0}]")
 	equal(t, "revenue", s.figures().Total.RevenueMinor, 10_000)
 	equal(t, "the receipt asks for nothing", s.receipts()[0].Due.IsZero(), true)
+	equal(t, "the receipt's method", s.receipts()[0].Shares[0].Tender, holdfast.TenderTransfer)
+	equal(t, "reference", o.Payments[1].Reference, s.transferNow(order.Hold()).Transfer.Reference.String())
+	equal(t, "part payments", s.figures().PartPaymentsMinor, 0)
+	for sum := range s.m.state.orderIndex.Sums("", 0, noonOf(aTuesday+1000)) {
+		if sum.By == holdfast.TenderInvoice {
+			t.Errorf("the ledger has an invoice: %+v", sum)
+		}
+	}
 	s.knows(order.Hold(), "\x01")
 
 	s.must(holdfast.OK, &command.CorrectPayment{Order: order, Payment: 2})
+	equal(t, "booked after a reversal", s.bookedByTransfer(), 4000)
 	equal(t, "after a reversal", s.orderOf(order).Tickets[0].Status, holdfast.TicketUnpaid)
 	s.must(holdfast.OK, fromStatement(order, 3, 6000))
 	equal(t, "paid again", s.orderOf(order).Tickets[0].Status, holdfast.TicketValid)
@@ -302,6 +312,13 @@ func TestMoneyThatBuysNothingIsOwed(t *testing.T) {
 	}
 	equal(t, "seats", fmt.Sprintf("%v", s.states(0, 1, 2, 3, 4)), "[available sold held available available]")
 	equal(t, "receipts", len(s.receipts()), 1)
+	var orders, tickets, back int
+	for sum := range s.m.state.orderIndex.Sums("", 0, noonOf(aTuesday+1000)) {
+		orders += int(sum.Orders)
+		tickets += int(sum.Tickets)
+		back += int(sum.TicketsBack)
+	}
+	equal(t, "orders, tickets and tickets back", fmt.Sprint(orders, tickets, back), "1 1 0")
 	s.must(holdfast.OK, &command.MarkRefunded{Order: tooLate, Refund: 1})
 	equal(t, "booked", s.bookedByTransfer(), 17_000)
 	equal(t, "revenue", s.figures().Total.RevenueMinor, 5000)

@@ -59,6 +59,7 @@ type expectedIndex struct {
 	byReference map[holdfast.BankReference]holdfast.HoldID
 	// The transfers that are confirmed and open.
 	mailboxes map[holdfast.Trait]uint32
+	addresses map[holdfast.EmailHash]uint32
 	tickets   int
 }
 
@@ -83,6 +84,7 @@ func (index *expectedIndex) add(x *expectedPayment, position int) {
 func (index *expectedIndex) count(x *expectedPayment, sign int) {
 	if x.isOpenTransfer() {
 		countIn(&index.mailboxes, x.Transfer.Traits[holdfast.Mailbox], sign)
+		countIn(&index.addresses, x.Transfer.EmailHash, sign)
 		index.tickets += sign * int(x.Transfer.Tickets)
 	}
 }

@@ -137,7 +137,8 @@ func (m *Machine) addManualPayment(order orderSlot, p orderPayment) {
 func (m *Machine) storeManualPayment(order orderSlot, p orderPayment) {
 	e := m.state.dateOf(order)
 	p.AtMs = m.state.wallMs
-	for _, moved := range p.reclassifications() {
+	o := m.state.orders.At(order)
+	for _, moved := range p.reclassifications(m.state.tenderBeforePayment(o, m.state.manualPaymentsOf(o))) {
 		m.state.indexReclassification(&m.state.orderIndex, e, order, moved)
 	}
 	m.state.orderPayments.Append(&m.editDetails(order).Payments, p)

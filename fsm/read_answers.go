@@ -110,6 +110,7 @@ var machineAnswers = query.Table(
 	query.Answer(query.Voucher, answerVoucher),
 	query.Answer(query.IsAttendee, answerIsAttendee),
 	query.Answer(query.OpenPayments, answerOpenPayments),
+	query.Answer(query.TransfersOfAddress, answerTransfersOfAddress),
 	query.Answer(query.Attention, answerAttention),
 	query.Answer(query.OrderHistory, answerOrderHistory),
 	query.Answer(query.OrderPosition, answerOrderPosition),

@@ -494,6 +494,7 @@ func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf 
 		}
 	}
 	revenue.reclassify(s.moneyWithoutOrder(e))
+	tally.PartPaymentsMinor = e.partsMinor()
 	for tender, minor := range revenue {
 		tally.AddToMethod(view.MethodTotal{By: holdfast.Tender(tender).String(), RevenueMinor: minor,
 			FeesMinor: fees[tender], TaxMinor: tax[tender]})

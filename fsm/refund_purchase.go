@@ -162,26 +162,26 @@ func (f *refundForecast) add(s *state, o *orderRecord, tickets ticketSet) {
 	f.tickets[s.slotOf(o)] = tickets
 }
 
-// sums returns what the buyers would get, and of that what the provider would send and what staff would have to pay out.
-func (f *refundForecast) sums(s *state) (owedMinor, onlineMinor, manualMinor int64) {
+// sums returns what the buyers would get, and adds to a how it would be paid out.
+func (f *refundForecast) sums(s *state, a *holdfast.Affected) (owedMinor int64) {
 	for _, first := range f.purchases {
 		plans := s.planInFull(s.orders.At(first), f.tickets)
 		owedMinor += plans.owed()
-		online, manual := plans.forecastPayouts(s)
-		onlineMinor += online
-		manualMinor += manual
+		plans.forecastPayouts(s, a)
 	}
-	return owedMinor, onlineMinor, manualMinor
+	return owedMinor
 }
 
-// forecastPayouts returns what the provider would send of a refund that the shard makes by itself, and what staff would pay out.
-func (plans refundPlans) forecastPayouts(s *state) (onlineMinor, manualMinor int64) {
+// forecastPayouts adds to a how a refund that the shard makes by itself would be paid out.
+func (plans refundPlans) forecastPayouts(s *state, a *holdfast.Affected) {
 	for _, r := range plans.payOut(s, payoutChoice{}) {
-		if r.waitsForStaff() {
-			manualMinor += r.AmountMinor
-		} else {
-			onlineMinor += r.AmountMinor
+		switch {
+		case r.waitsForStaff():
+			a.ManualMinor += r.AmountMinor
+		case r.Method == holdfast.ByVoucher:
+			a.CreditMinor += r.AmountMinor
+		default:
+			a.RefundMinor += r.AmountMinor
 		}
 	}
-	return onlineMinor, manualMinor
 }

@@ -193,9 +193,7 @@ func (s *state) addSeasonTicketsToAffected(a *holdfast.Affected, games []*event,
 			holders[address] = true
 		}
 		plans := refundPlans{{order: order, owed: min(minor, s.detailsOf(o).RemainingMinor)}}
-		online, manual := plans.forecastPayouts(s)
-		a.RefundMinor += online
-		a.ManualMinor += manual
+		plans.forecastPayouts(s, a)
 	}
 }
 

@@ -36,6 +36,8 @@ type Announcement struct {
 	// For a cancellation: what the payment provider would refund, and what you would have to return yourself.
 	Refund *holdfast.Money `json:"refund,omitempty"`
 	Manual *holdfast.Money `json:"manual,omitempty"`
+	// For a cancellation: what vouchers have paid, which buyers would get as credit. Absent if nothing.
+	Credit *holdfast.Money `json:"credit,omitempty"`
 	// The email for one of the orders, in the shop's language and without the buyer's name. Empty if nobody gets one.
 	Subject string `json:"subject,omitempty"`
 	Text    string `json:"text,omitempty"`

@@ -37,6 +37,8 @@ type BankImport struct {
 	Ignored int         `json:"ignored"`
 	// Accounts has those of the file, as they are after the import.
 	Accounts []BankAccount `json:"accounts"`
+	// FutureDay is the file's last day, if that has yet to come. Its entries are booked, but it makes no day complete.
+	FutureDay string `json:"future_day,omitempty"`
 	// Columns has the heading that each field of a table was read from.
 	Columns map[string]string `json:"columns,omitempty"`
 }

@@ -7,8 +7,8 @@ import (
 )
 
 // GetCustomer returns what the buyer of an order has bought from the organization under the same email address, in all events, and the
-// tickets that friends have transferred to them. In place of an order, the id of a transfer names its friend, and the hold of a payment link
-// or a bank transfer its customer. FindOrders returns both.
+// tickets that friends have transferred to them. In place of an order, the id of a transfer names its friend, the hold of a payment link
+// or a bank transfer its customer, and the id of a subscriber that person. FindOrders returns these.
 var GetCustomer = define[OrderRef, Customer](Row{Name: "getCustomer", Route: "GET /events/{event}/orders/{order}/customer",
 	Roles: OrderReaders, Command: "order customer", Needs: MasterKeys,
 	Summary: "Show a buyer's purchases in all events, and their consent to marketing",

@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-const personHelp = `ORDER names the person: an order stands for its buyer. For a friend who holds a ticket, give the id of the transfer, and
-for an open payment link or bank transfer that of the hold. "order search" prints both.`
+const personHelp = `ORDER names the person: an order stands for its buyer. For a friend who holds a ticket, give the id of the transfer,
+for an open payment link or bank transfer that of the hold, and for a subscriber without an order theirs. "order search" prints them.`
 
 // ExportBuyer answers a person's request for a copy of their personal data. It returns what an erasure would erase, with staff's
 // notes. Tickets and amounts are in the orders that it names. The person is named as in GetCustomer.
@@ -38,7 +38,7 @@ type AddressRecord struct {
 
 // PersonalRecord is what a person has entered in one place, and what staff have noted there.
 type PersonalRecord struct {
-	Kind          string   `json:"kind"`           // purchase, hold, transfer, waitlist_entry or ballot_entry
+	Kind          string   `json:"kind"`           // purchase, hold, transfer, waitlist_entry, ballot_entry or subscription
 	Event         string   `json:"event"`          // for a purchase, the date on which it began
 	Code          string   `json:"code,omitempty"` // of a purchase
 	Name          string   `json:"name,omitempty"`

@@ -51,6 +51,8 @@ type FoundOrders struct {
 	// OpenPayments has the payment links and bank transfers that match and have no order yet, up to the limit. Only the first page
 	// has them, for roles that may list them, and not in a search by state.
 	OpenPayments []FoundPayment `json:"open_payments,omitempty"`
+	// Subscriber is set if the text is an address that has agreed to marketing, and that no order or payment here has.
+	Subscriber *FoundSubscriber `json:"subscriber,omitempty"`
 	Paging
 }
 
@@ -71,6 +73,14 @@ type FoundHolder struct {
 	Transfer string `json:"transfer"` // names the friend in place of an order: see GetCustomer
 	Name     string `json:"name,omitempty"`
 	Email    string `json:"email,omitempty"`
+}
+
+// FoundSubscriber is a person who has agreed to marketing, and may have withdrawn that since.
+type FoundSubscriber struct {
+	ID        string `json:"id"`         // names them in place of an order, in any event of the organization
+	EventName string `json:"event_name"` // one such event
+	Name      string `json:"name,omitempty"`
+	Email     string `json:"email"`
 }
 
 // FoundPayment is a payment link or a bank transfer that waits for its money.

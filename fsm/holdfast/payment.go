@@ -322,6 +322,8 @@ type Affected struct {
 	// What a cancellation would refund through the payment provider, and what the organizer would have to return by
 	// hand. Both are in minor units of the event's currency.
 	RefundMinor, ManualMinor int64
+	// CreditMinor is what vouchers have paid, which would go back as credit.
+	CreditMinor int64 `cbor:",omitzero"`
 	// SeasonTickets counts those that cover one of the dates. The other fields include their orders, holders and shares.
 	SeasonTickets int64 `cbor:",omitzero"`
 }

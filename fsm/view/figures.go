@@ -36,6 +36,8 @@ type Figures struct {
 	// OpenInvoices lists the orders whose invoices are not paid yet, and OpenInvoicesMinor is their part of the revenue.
 	OpenInvoices      Problem `json:"open_invoices"`
 	OpenInvoicesMinor int64   `json:"open_invoices_minor"`
+	// PartPaymentsMinor is what open bank transfers have got so far. It is no revenue, and counts as refund_due.
+	PartPaymentsMinor int64 `json:"part_payments_minor,omitempty"`
 	// Imported is what other sellers have sold. The groups count its tickets, and none of its money.
 	Imported Imported `json:"imported,omitzero"`
 	// ImportedOrders counts their orders, also those that have ended.

@@ -997,7 +997,7 @@ paths:
     get:
       operationId: getCustomer
       summary: "Show a buyer's purchases in all events, and their consent to marketing"
-      description: "It returns what the buyer of an order has bought from the organization under the same email address, in all events, and the tickets that friends have transferred to them. In place of an order, the id of a transfer names its friend, and the hold of a payment link or a bank transfer its customer. FindOrders returns both. Roles: owner, box-office, support, auditor. Command: holdfast order customer."
+      description: "It returns what the buyer of an order has bought from the organization under the same email address, in all events, and the tickets that friends have transferred to them. In place of an order, the id of a transfer names its friend, the hold of a payment link or a bank transfer its customer, and the id of a subscriber that person. FindOrders returns these. Roles: owner, box-office, support, auditor. Command: holdfast order customer."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -2630,6 +2630,7 @@ components:
         dates: {items: {type: string}, type: array, description: 'For a cancellation of all dates: their names.'}
         refund: {$ref: '#/components/schemas/Money', description: 'For a cancellation: what the payment provider would refund, and what you would have to return yourself.'}
         manual: {$ref: '#/components/schemas/Money'}
+        credit: {$ref: '#/components/schemas/Money', description: 'For a cancellation: what vouchers have paid, which buyers would get as credit. Absent if nothing.'}
         subject: {type: string, description: 'The email for one of the orders, in the shop''s language and without the buyer''s name. Empty if nobody gets one.'}
         text: {type: string}
         html: {type: string}
@@ -2823,6 +2824,7 @@ components:
         waiting: {type: integer}
         ignored: {type: integer}
         accounts: {items: {$ref: '#/components/schemas/BankAccount'}, type: array, description: 'accounts has those of the file, as they are after the import.'}
+        future_day: {type: string, description: 'future_day is the file''s last day, if that has yet to come. Its entries are booked, but it makes no day complete.'}
         columns: {additionalProperties: {type: string}, type: object, description: columns has the heading that each field of a table was read from.}
       type: object
       required: [items, booked, open, known, waiting, ignored, accounts]
@@ -3797,6 +3799,7 @@ components:
         truncated: {type: boolean, description: 'the limit has left out similar orders, which no later page has'}
         unfinished: {items: {type: string}, type: array, description: 'unfinished names the events that were not searched to their end, because time ran out or their shard is down.'}
         open_payments: {items: {$ref: '#/components/schemas/FoundPayment'}, type: array, description: 'open_payments has the payment links and bank transfers that match and have no order yet, up to the limit. Only the first page has them, for roles that may list them, and not in a search by state.'}
+        subscriber: {$ref: '#/components/schemas/FoundSubscriber', description: 'subscriber is set if the text is an address that has agreed to marketing, and that no order or payment here has.'}
         has_more: {type: boolean}
         next_cursor: {type: string, description: the cursor of the next request}
       type: object
@@ -3816,6 +3819,15 @@ components:
       type: object
       required: [kind, hold, event_name, event_title, amount]
       description: FoundPayment is a payment link or a bank transfer that waits for its money.
+    FoundSubscriber:
+      properties:
+        id: {type: string, description: 'names them in place of an order, in any event of the organization'}
+        event_name: {type: string, description: one such event}
+        name: {type: string}
+        email: {type: string}
+      type: object
+      required: [id, event_name, email]
+      description: FoundSubscriber is a person who has agreed to marketing, and may have withdrawn that since.
     GameChange:
       properties:
         ticket: {type: integer, description: the ticket's number in the order (default 1)}
@@ -4610,6 +4622,7 @@ components:
         payment_methods: {items: {$ref: '#/components/schemas/MethodTotal'}, type: array, description: 'payment_methods splits the total by how it is paid now, sorted by name.'}
         open_invoices: {$ref: '#/components/schemas/Problem', description: 'open_invoices lists the orders whose invoices are not paid yet, and open_invoices_minor is their part of the revenue.'}
         open_invoices_minor: {type: integer}
+        part_payments_minor: {type: integer, description: 'part_payments_minor is what open bank transfers have got so far. It is no revenue, and counts as refund_due.'}
         imported: {$ref: '#/components/schemas/Imported', description: 'imported is what other sellers have sold. The groups count its tickets, and none of its money.'}
         imported_orders: {type: integer, description: 'imported_orders counts their orders, also those that have ended.'}
         further_orders: {type: integer, description: 'further_orders counts the orders whose purchase has an earlier one for the same date, such as upgrades.'}
@@ -4767,7 +4780,7 @@ components:
       description: PersonalData is what an organization stores about one person.
     PersonalRecord:
       properties:
-        kind: {type: string, description: 'purchase, hold, transfer, waitlist_entry or ballot_entry'}
+        kind: {type: string, description: 'purchase, hold, transfer, waitlist_entry, ballot_entry or subscription'}
         event: {type: string, description: 'for a purchase, the date on which it began'}
         code: {type: string, description: of a purchase}
         name: {type: string}

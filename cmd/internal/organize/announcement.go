@@ -83,6 +83,9 @@ func describeAnnouncement(o organizer.Announcement) string {
 		text += fmt.Sprintf("To be refunded through the payment provider: %s. For you to refund manually: %s.\n",
 			console.Money(*o.Refund), console.Money(*o.Manual))
 	}
+	if o.Credit != nil {
+		text += fmt.Sprintf("Paid by voucher, to be given as credit: %s.\n", console.Money(*o.Credit))
+	}
 	return text
 }
 

@@ -112,7 +112,7 @@ func methodText(r *holdfast.Receipt, l *locale.Locale) string {
 	var texts []string
 	for _, share := range r.Shares {
 		tender := share.Tender
-		if r.Method != 0 && (tender == holdfast.TenderCash || tender == holdfast.TenderCard) {
+		if r.Method != 0 && (tender == holdfast.TenderCash || tender == holdfast.TenderCard || tender == holdfast.TenderTransfer) {
 			tender = r.Method.Tender()
 		}
 		if text, ok := tenderTexts[tender]; ok && !slices.Contains(texts, l.Text(text)) {

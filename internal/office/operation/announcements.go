@@ -203,6 +203,9 @@ func (c *Call) announcement(reason holdfast.NotificationReason, scope query.Affe
 	if reason == holdfast.NotificationEventCancelled {
 		out.Refund = &holdfast.Money{AmountMinor: affected.RefundMinor, Currency: c.Event.Spec.Currency}
 		out.Manual = &holdfast.Money{AmountMinor: affected.ManualMinor, Currency: c.Event.Spec.Currency}
+		if affected.CreditMinor > 0 {
+			out.Credit = &holdfast.Money{AmountMinor: affected.CreditMinor, Currency: c.Event.Spec.Currency}
+		}
 	}
 	if err == nil && scope.AllDates {
 		out.Dates, err = c.namesOfDates(affected.Dates)

@@ -114,6 +114,9 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 			entry.Kind = "email_suppressed"
 		}
 		entry.Text = cmp.Or(historyTexts[entry.Kind], strings.ReplaceAll(entry.Kind, "_", " "))
+		if o.SaleKind == holdfast.SoldByTransfer {
+			entry.Text = cmp.Or(transferHistoryTexts[entry.Kind], entry.Text)
+		}
 		if x.Kind == holdfast.HistoryEmailBounced {
 			entry.Address = addressBefore(entries[i:], p.Named.Person)
 			entry.Text = fmt.Sprintf("Email to %s bounced", cmp.Or(entry.Address, "the buyer"))
@@ -211,6 +214,12 @@ var historyTexts = map[string]string{
 	"scanned_out":          "Left",
 	"scan_refused":         "Turned away",
 	"scan_undone":          "Scanned by mistake",
+}
+
+// transferHistoryTexts replaces historyTexts for a bank transfer from the checkout, which has no invoice.
+var transferHistoryTexts = map[string]string{
+	"payment_recorded":  "Bank transfer received",
+	"invoice_cancelled": "Order cancelled",
 }
 
 // emailTexts says what an email was about, where the name of its reason does not.

@@ -32,3 +32,11 @@ type EventTransfer struct {
 	Name  string // of the event
 	holdfast.PaymentLink
 }
+
+// TransfersOfAddress lists a shard's confirmed open transfers of one buyer. A show has at most one.
+var TransfersOfAddress = define[TransfersOfAddressRequest, []EventTransfer]("transfers_of_address", programs, OfShard)
+
+// TransfersOfAddressRequest names an address within one organization.
+type TransfersOfAddressRequest struct {
+	EmailHash holdfast.EmailHash `cbor:",omitzero"`
+}

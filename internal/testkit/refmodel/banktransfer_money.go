@@ -46,7 +46,7 @@ func (m *model) receiveBankTransfer(e *modelEvent, l *modelPaymentLink, c *comma
 	x := l.transfer
 	due := l.missing()
 	p := holdfast.OrderPayment{Method: cmp.Or(c.Method, holdfast.ByBankTransfer), AmountMinor: cmp.Or(c.AmountMinor, due),
-		Reference: c.Reference, Author: m.author, BankEntry: c.BankEntry, BookedOn: holdfast.WallTime(c.BookedMs)}
+		Reference: cmp.Or(c.Reference, x.reference.String()), Author: m.author, BankEntry: c.BankEntry, BookedOn: holdfast.WallTime(c.BookedMs)}
 	isPart := l.State == holdfast.PaymentLinkOpen && p.AmountMinor < due
 	switch {
 	case c.IsReturnedRefund:

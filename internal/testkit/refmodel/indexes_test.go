@@ -152,7 +152,8 @@ func scannedSums(stateView *fsm.StateView, id holdfast.EventID, countsAll bool) 
 		}
 	}
 	for o := range stateView.Orders(id) {
-		if o.SaleKind == holdfast.SoldElsewhere && !countsAll {
+		hasBoughtNothing := o.SaleKind == holdfast.SoldByTransfer && o.Amount.AmountMinor == 0
+		if o.SaleKind == holdfast.SoldElsewhere && !countsAll || hasBoughtNothing {
 			continue
 		}
 		if o.PurchaseID() == o.ID || countsAll {

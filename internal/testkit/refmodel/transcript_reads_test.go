@@ -156,6 +156,7 @@ func (s *readScene) sellOnline() {
 		query.NamedOrderRequest{Code: s.order(upgrade).Code}, query.HoldRequest{Hold: friend.Hold()},
 		query.OrdersOfRequest{EmailHash: holdfast.EmailHash{2}}, query.OrdersOfRequest{EmailHash: holdfast.EmailHash{7}, AsHolder: true},
 		query.PersonsOfRequest{EmailHash: holdfast.EmailHash{1}}, query.AddressRequest{EmailHashes: []holdfast.EmailHash{{1}}},
+		query.TransfersOfAddressRequest{EmailHash: holdfast.EmailHash{1}},
 		query.StoredPersonsRequest{IDs: []holdfast.HoldID{{1}, upgrade, friend.Hold()}},
 		query.ReviewRequest{}, query.ReviewRequest{Group: holdfast.Group{Kind: holdfast.Domain, Trait: traitOf(holdfast.Domain, 1)}},
 		command.Refund{Order: family.Order(), Reason: holdfast.RefundBuyer, WholePurchase: true},
