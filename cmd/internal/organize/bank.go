@@ -22,6 +22,9 @@ func drawBankImport(w io.Writer, result organizer.BankImport) {
 	}
 	_, _ = fmt.Fprintf(w, "\n%d booked, %d open, %d known, %d waiting, %d ignored\n",
 		result.Booked, result.Open, result.Known, result.Waiting, result.Ignored)
+	if result.FutureDay != "" {
+		_, _ = fmt.Fprintf(w, "the file ends in the future, on %s, so it makes no day complete\n", result.FutureDay)
+	}
 	for _, a := range result.Accounts {
 		for _, gap := range a.Gaps {
 			_, _ = fmt.Fprintf(w, "a statement of %s is missing: %s\n", a.Account, gap)

@@ -102,6 +102,7 @@ func (b *Books) EventsOf(text string) (events []holdfast.EventID) {
 type Decision struct {
 	organization.BankEntry
 	SurplusMinor map[holdfast.OrderID]int64 // what each order does not owe of its part
+	DueMinor     map[holdfast.OrderID]int64 // what each order still owes after a payment
 }
 
 // Match decides a new entry. Its state is then decided or open, or 0 for a debit that is about no order.
@@ -225,6 +226,7 @@ func (b *Books) apply(d *Decision, parts []organization.BankPart) {
 	d.Reason = ""
 	d.Parts = slices.Concat(d.Parts, parts)
 	d.SurplusMinor = map[holdfast.OrderID]int64{}
+	d.DueMinor = map[holdfast.OrderID]int64{}
 	for _, part := range parts {
 		p := b.Order(part.Order)
 		switch d.Kind {
@@ -243,6 +245,7 @@ func (b *Books) apply(d *Decision, parts []organization.BankPart) {
 			p.DueMinor -= x.AmountMinor - x.SurplusMinor
 			p.Payments = append(p.Payments, x)
 			d.SurplusMinor[p.Order] = x.SurplusMinor
+			d.DueMinor[p.Order] = p.DueMinor
 		}
 	}
 }

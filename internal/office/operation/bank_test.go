@@ -329,6 +329,9 @@ func TestAMissingDayShowsInTheBalances(t *testing.T) {
 	has(date(-6) + "[" + date(-5) + "/" + date(-4) + "]")
 	s.upload(camt(s.day(-4), 8_00, fee), "[ignored:debit]")
 	has(date(-3) + "[]")
+	future := s.upload(camt(s.day(9), 6_00, fee), "[ignored:debit]")
+	s.equal("the day in the future", future.FutureDay, date(9))
+	has(date(-3) + "[]")
 }
 
 func TestTheColumnsOfATableAreRemembered(t *testing.T) {

@@ -29,6 +29,8 @@ type bankCall struct {
 	// events has all of the organization's. DataClient sees other organizations too, so nothing is read or booked outside these.
 	events map[holdfast.EventID]holdfast.EventRef
 	isRead map[holdfast.EventID]bool // books has its payables
+	// hasExpired marks the transfers in books that have lost their seats, and have no order.
+	hasExpired map[holdfast.OrderID]bool
 }
 
 // handleBank is handle for an operation that reads orders or files of refunds. Their work grows with the organization.
@@ -42,7 +44,8 @@ func handleBank[In, Out any](op organizer.Operation[In, Out], execute func(*bank
 			return out, err
 		}
 		defer done()
-		b := &bankCall{Call: c, events: map[holdfast.EventID]holdfast.EventRef{}, isRead: map[holdfast.EventID]bool{}}
+		b := &bankCall{Call: c, events: map[holdfast.EventID]holdfast.EventRef{}, isRead: map[holdfast.EventID]bool{},
+			hasExpired: map[holdfast.OrderID]bool{}}
 		if err := parallel.Do(b.readEvents, b.readFiles); err != nil {
 			return out, err
 		}
@@ -71,8 +74,16 @@ func (c *Call) bankSummary() (query.BankSummary, error) {
 	return conn.AskDirectory(c, c.Client, query.Bank, query.BankRequest{Organization: c.User.Organization})
 }
 
+// organization returns the caller's or, for an operator who names none, that of the call's event.
+func (c *Call) organization() string {
+	if c.User.Organization == "" && c.Event != nil {
+		return c.Event.Spec.Organization
+	}
+	return c.User.Organization
+}
+
 func (c *Call) askBankEntries(q query.BankEntriesRequest) ([]organization.BankEntry, error) {
-	q.Organization = c.User.Organization
+	q.Organization = c.organization()
 	return conn.AskDirectory(c, c.Client, query.BankEntries, q)
 }
 

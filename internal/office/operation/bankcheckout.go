@@ -56,6 +56,7 @@ func (b *bankCall) readTransfers(texts []string) error {
 }
 
 func (b *bankCall) addTransfer(t *holdfast.PaymentLink) {
+	b.hasExpired[t.Hold.Order()] = t.State == holdfast.PaymentLinkExpired && !t.Transfer.HasOrder
 	b.books.AddTransfer(t.Transfer.Reference, &query.Payable{Reference: t.Transfer.Reference.String(), Order: t.Hold.Order(),
 		Currency: t.Amount.Currency, DueMinor: t.Transfer.DueMinor, PayTo: t.Transfer.IBAN, Payments: t.Transfer.Parts, Buyer: t.Hold})
 }
@@ -87,20 +88,42 @@ func (b *bankCall) readOpenTransfers() (map[holdfast.OrderID]string, error) {
 	return buyers, err
 }
 
-// paymentsOf returns those of an order, or of the transfer that has yet to make it.
-func (b *bankCall) paymentsOf(order holdfast.OrderID) ([]holdfast.OrderPayment, error) {
+// orderOrTransfer reads an order, or else the confirmed transfer that has yet to make it. Both are nil if the organization has neither.
+func (b *bankCall) orderOrTransfer(order holdfast.OrderID) (*query.Payable, *holdfast.PaymentLink, error) {
 	event, isOwn := b.events[order.Event()]
 	found, err := b.payables(event.ID, order)
 	if len(found) > 0 {
-		return found[0].Payments, nil
+		return found[0], nil, nil
 	} else if err != nil || !isOwn {
-		return nil, err
+		return nil, nil, err
 	}
 	link, err := conn.Ask(b, b.Client, event, query.PaymentLink, query.HoldRequest{Hold: order.Hold()})
-	if link.Transfer != nil {
-		return link.Transfer.Parts, nil
+	if link.Transfer != nil && link.Transfer.Confirmed {
+		return nil, &link, nil
 	} else if errors.Is(err, holdfast.NotFound) {
-		return nil, nil
+		return nil, nil, nil
+	}
+	return nil, nil, err
+}
+
+// readOrder adds an order to the books, or the transfer that has yet to make it.
+func (b *bankCall) readOrder(id holdfast.OrderID) error {
+	order, transfer, err := b.orderOrTransfer(id)
+	if order != nil {
+		b.books.Add(order)
+	} else if transfer != nil {
+		b.addTransfer(transfer)
+	}
+	return err
+}
+
+// paymentsOf returns those of an order, or of the transfer that has yet to make it.
+func (b *bankCall) paymentsOf(id holdfast.OrderID) ([]holdfast.OrderPayment, error) {
+	order, transfer, err := b.orderOrTransfer(id)
+	if order != nil {
+		return order.Payments, nil
+	} else if transfer != nil {
+		return transfer.Transfer.Parts, nil
 	}
 	return nil, err
 }

@@ -94,22 +94,15 @@ func (b *bankCall) showBankEntry(d bankmatch.Decision, payer person.Payer) organ
 	money := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: d.Currency} }
 	out := organizer.BankEntry{ID: formatBankEntryID(d.ID), Account: d.Account, BookedOn: formatBankDay(d.BookedMs), Kind: kind.name,
 		Amount: money(kind.sign * d.AmountMinor), Name: payer.Name, IBAN: payer.IBAN, Text: payer.Text, Reason: d.Reason}
-	var labels []string
-	var surplus int64
 	for _, part := range d.Parts {
 		order := b.showBankOrder(part.Order, money(part.AmountMinor))
 		order.SurplusMinor = d.SurplusMinor[part.Order]
-		surplus += order.SurplusMinor
-		labels = append(labels, cmp.Or(order.Invoice, order.Code, order.Order))
 		out.Orders = append(out.Orders, order)
 	}
 	switch d.State {
 	case organization.BankEntryBooked:
 		out.Result = resultBooked
-		out.Explanation = kind.verb + strings.Join(labels, ", ") + "."
-		if surplus > 0 {
-			out.Explanation += " A refund of " + locale.English.Money(money(surplus)) + " is due."
-		}
+		out.Explanation = b.explainBooking(&d, out.Orders)
 		return out
 	case organization.BankEntryDecided:
 		out.Reason = reasonUnfinished
@@ -119,6 +112,43 @@ func (b *bankCall) showBankEntry(d bankmatch.Decision, payer person.Payer) organ
 	out.Result = cmp.Or(bankReasons[out.Reason].result, resultOpen)
 	out.Explanation = bankReasons[out.Reason].explanation
 	return out
+}
+
+// explainBooking says what an entry does to its orders, which are those of its parts.
+func (b *bankCall) explainBooking(d *bankmatch.Decision, orders []organizer.BankOrder) string {
+	money := func(minor int64) string {
+		return locale.English.Money(holdfast.Money{AmountMinor: minor, Currency: d.Currency})
+	}
+	var labels, sentences []string
+	var refund int64
+	for i, part := range d.Parts {
+		label := cmp.Or(orders[i].Invoice, orders[i].Code, orders[i].Order)
+		surplus := d.SurplusMinor[part.Order]
+		due := d.DueMinor[part.Order]
+		switch {
+		case d.Kind != organization.BankPayment:
+			labels = append(labels, label)
+		case surplus == part.AmountMinor:
+			sentences = append(sentences, "Buys nothing: "+label+" is paid or cancelled.")
+		case b.hasExpired[part.Order] && due > 0:
+			sentences = append(sentences, "Buys nothing: "+label+" has expired, and this is too little.")
+			surplus = part.AmountMinor
+		case b.hasExpired[part.Order]:
+			sentences = append(sentences, "Pays "+label+", which has expired. If its seats are gone, all of it must be refunded.")
+		case due > 0:
+			sentences = append(sentences, "Pays a part of "+label+": "+money(due)+" is still due.")
+		default:
+			labels = append(labels, label)
+		}
+		refund += surplus
+	}
+	if len(labels) > 0 {
+		sentences = slices.Insert(sentences, 0, bankKinds[d.Kind].verb+strings.Join(labels, ", ")+".")
+	}
+	if refund > 0 {
+		sentences = append(sentences, "A refund of "+money(refund)+" is due.")
+	}
+	return strings.Join(sentences, " ")
 }
 
 // listBankEntries has cursors of a booking day in milliseconds, a dot, and an entry's id.
@@ -154,6 +184,13 @@ func listBankEntries(b *bankCall, in *organizer.ListRequest) (out organizer.Bank
 	buyers, err := b.readCandidates(texts)
 	if err != nil {
 		return out, err
+	}
+	for _, e := range entries {
+		for _, part := range e.Parts {
+			if err := b.readOrder(part.Order); err != nil {
+				return out, err
+			}
+		}
 	}
 	suggester := bankmatch.NewSuggester(&b.books, buyers)
 	for i, e := range entries {
@@ -303,10 +340,7 @@ func (b *bankCall) payableNamed(name string) (*query.Payable, error) {
 		}
 		return nil, err
 	}
-	found, err := b.payables(id.Event(), id)
-	for _, p := range found {
-		b.books.Add(p)
-	}
+	err = b.readOrder(id)
 	return b.books.Order(id), err
 }
 

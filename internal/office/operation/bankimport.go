@@ -48,6 +48,7 @@ func importBankStatement(b *bankCall, in *organizer.BankImportRequest) (out orga
 	if err != nil {
 		return out, err
 	}
+	futureDay := dropFuturePeriods(statements, b.now())
 	accounts, err := accountsOf(statements, encoding)
 	if err != nil {
 		return out, err
@@ -74,6 +75,7 @@ func importBankStatement(b *bankCall, in *organizer.BankImportRequest) (out orga
 	}
 	out.Accounts = showBankAccounts(accounts)
 	out.Columns = statements[0].Columns
+	out.FutureDay = formatBankDay(holdfast.WallMs(futureDay))
 	return out, nil
 }
 
@@ -109,6 +111,23 @@ func readStatements(in *organizer.BankImportRequest, accounts []organization.Ban
 		return plain, in.Encoding, err
 	}
 	return found, encoding, nil
+}
+
+// dropFuturePeriods keeps statements that end after today from making any day complete, which would release seats. Their entries
+// count, because banks book some with the next working day. It returns the latest such end, or zero.
+func dropFuturePeriods(statements []bankstatement.Statement, now time.Time) (latest time.Time) {
+	for i := range statements {
+		s := &statements[i]
+		if !s.Until.After(now) {
+			continue
+		}
+		if s.Until.After(latest) {
+			latest = s.Until
+		}
+		s.From = time.Time{}
+		s.Until = time.Time{}
+	}
+	return latest
 }
 
 // accountsOf returns what some statements add to the records of their accounts.
