@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/store/customer"
 	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
@@ -115,6 +117,12 @@ func TestPersonErase(t *testing.T) {
 	if known(anna) || known(anna2) || !known(gone) {
 		t.Error("erasing by address erased the wrong holds")
 	}
+	must(t, admin.Of(s.cluster.Client()).PutOrganization(t.Context(), holdfast.Organization{Name: "unsold"}))
+	optIn := customer.OptIn{Person: person.Person{Email: email.MustParse("nora@example.org")}, Wording: "News"}
+	must(t, customer.Store{Client: s.cluster.Client(), Vault: v}.Subscribe(t.Context(), "unsold", optIn))
+	withStdin(t, "nora@example.org\n")
+	s.prints(exitOK, "consents to marketing", "person", "erase", "--email")
+
 	// Wait until all nodes report the same encryption keys. A key counts as stored once a quorum has it, so the
 	// third node may lag.
 	await(t, "the nodes agree", 30*time.Second, func() bool {

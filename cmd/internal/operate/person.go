@@ -80,7 +80,7 @@ they are back. Run the same command again to check.`,
 				return err
 			}
 			a.Progress("erasing %s", describeRecords(holds, args[0]))
-			return a.erase(cmd.Context(), c, f, holds)
+			return a.erase(cmd.Context(), c, f, holds, 0)
 		},
 	}
 	c.Flags().BoolVar(&f.mail, "email", false, "all orders of the email address on standard input")
@@ -140,28 +140,54 @@ func (a *app) eraseEverywhere(cmd *cobra.Command, f eraseFlags) error {
 			return err
 		}
 		a.Progress("erasing the name and the address in %d events", len(found.Events()))
-		if err := eraseCustomerRecords(ctx, c, vault, mail, f.organization); err != nil {
+		consents, err := eraseCustomerRecords(ctx, c, vault, mail, f.organization)
+		if err != nil {
 			return err
 		}
-		return a.erase(ctx, c, f, found)
+		return a.erase(ctx, c, f, found, consents)
 	})(cmd, nil)
 }
 
-// eraseCustomerRecords erases the consent and the bounces of an address in an organization, or in all if that is empty.
-func eraseCustomerRecords(ctx context.Context, c *client.Client, vault *person.Vault, mail email.Address, organization string) (err error) {
+// eraseCustomerRecords erases the consent and the bounces of an address in an organization, or in all if that is empty. It returns
+// the number of consents.
+func eraseCustomerRecords(ctx context.Context, c *client.Client, vault *person.Vault, mail email.Address, organization string) (
+	consents int, err error,
+) {
 	organizations := []string{organization}
 	if organization == "" {
-		if organizations, err = person.Sellers(ctx, c); err != nil {
-			return err
+		if organizations, err = allOrganizations(ctx, c); err != nil {
+			return 0, err
 		}
 	}
 	records := customer.Store{Client: c}.ForStaff("")
 	for _, name := range organizations {
-		if _, err := records.Erase(ctx, name, vault.EmailHash(name, mail)); err != nil { // a node that is down learns it later
-			return err
+		address := vault.EmailHash(name, mail)
+		record, err := records.Read(ctx, name, address)
+		if err == nil {
+			_, err = records.Erase(ctx, name, address) // a node that is down learns it later
+		}
+		if err != nil {
+			return consents, err
+		}
+		if !record.Consent.IsZero() {
+			consents++
 		}
 	}
-	return nil
+	return consents, nil
+}
+
+// allOrganizations includes those without an order, which can have subscribers too.
+func allOrganizations(ctx context.Context, c *client.Client) ([]string, error) {
+	names, err := person.Sellers(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	listed, err := admin.Of(c).Organizations(ctx, "")
+	for _, o := range listed {
+		names = append(names, o.Organization.Name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names), err
 }
 
 // eraseEveryone erases all personal data of an event, except the buyers whom the shard keeps for another date.
@@ -252,8 +278,8 @@ func (f eraseFlags) find(
 }
 
 // erase erases the buyers' personal data for the given holds. It first destroys the encryption keys on all nodes, which
-// makes the data unreadable, and then deletes the encrypted data and the hash of the address.
-func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found person.Records) error {
+// makes the data unreadable, and then deletes the encrypted data and the hash of the address. consents is for the output.
+func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found person.Records, consents int) error {
 	if err := f.keepInvoices(ctx, c, found); err != nil {
 		return err
 	}
@@ -261,6 +287,7 @@ func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found p
 	if err != nil {
 		return err
 	}
+	out.Consents = consents
 	var failures []error
 	if out.Complete || !f.mail { // the hash goes with the ciphertext, and the next run needs it to find the orders
 		failures = found.Each(func(r person.Record) error {
@@ -314,6 +341,8 @@ func (a *app) printErasure(out erasedOutput, failure error) error {
 type erasedOutput struct {
 	Event string `json:"event"` // several are separated by spaces
 	Holds int    `json:"holds"`
+	// Consents counts the organizations that had a consent to marketing.
+	Consents int `json:"consents,omitempty"`
 	// Orders has one order id for each hold whose personal data was erased. Holds that were never sold are included,
 	// under the id that their order would have had.
 	Orders   []string     `json:"orders"`
@@ -345,6 +374,9 @@ func (o *erasedOutput) addBatch(erasure person.Erasure) {
 func (o erasedOutput) Table(w io.Writer) {
 	console.Row(w, "event", o.Event)
 	console.Row(w, "holds", o.Holds)
+	if o.Consents > 0 {
+		console.Row(w, "consents to marketing", o.Consents)
+	}
 	console.Row(w, "complete", console.YesNo(o.Complete))
 	for _, m := range o.Nodes {
 		console.Row(w, "node "+m.Node, m.Address, erasureStatus(m.Confirmed, m.Error))

@@ -176,8 +176,16 @@ func drawOrders(w io.Writer, orders []organizer.Order) {
 				open++
 			}
 		}
-		console.Row(w, o.Order, state, console.Money(o.Amount), open, o.SoldAt, o.Code, o.Payment, o.Name)
+		console.Row(w, o.Order, state, console.Money(o.Amount), open, o.SoldAt, o.Code, o.Payment, buyerName(&o))
 	}
+}
+
+// buyerName returns the name under which an order is listed.
+func buyerName(o *organizer.Order) string {
+	if o.Name == "" && o.Billing != nil {
+		return o.Billing.Name
+	}
+	return o.Name
 }
 
 func drawOrderChanges(w io.Writer, list organizer.OrderList) {
@@ -209,9 +217,7 @@ func drawDailySales(w io.Writer, o organizer.DailySales) {
 func drawFoundOrders(w io.Writer, o organizer.FoundOrders) {
 	console.Row(w, "EVENT", "CODE", "STATE", "AMOUNT", "SEATS", "NAME", "EMAIL")
 	for _, item := range o.Items {
-		if item.Name == "" && item.Billing != nil {
-			item.Name = item.Billing.Name
-		}
+		item.Name = buyerName(&item.Order)
 		if item.Similar && !item.ByHolder {
 			item.Name = "~" + item.Name
 		}
@@ -229,6 +235,9 @@ func drawFoundOrders(w io.Writer, o organizer.FoundOrders) {
 			p.Name = "~" + p.Name
 		}
 		console.Row(w, p.EventName, p.Hold, p.Kind, console.Money(p.Amount), "", p.Name, p.Email)
+	}
+	if p := o.Subscriber; p != nil {
+		console.Row(w, p.EventName, p.ID, "subscriber", "", "", p.Name, p.Email)
 	}
 	if o.Truncated {
 		console.Row(w, "More orders are similar: narrow the search, or raise --limit.")

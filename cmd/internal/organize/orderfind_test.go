@@ -19,3 +19,11 @@ func TestAListOfOrdersCountsOnlyTheSeatsThatTheyStillHave(t *testing.T) {
 		t.Errorf("got %q, want the order with 2 seats", row)
 	}
 }
+
+func TestAListOfOrdersNamesTheAddresseeOfAnInvoice(t *testing.T) {
+	var out strings.Builder
+	drawOrders(&out, []organizer.Order{{Billing: &organizer.Billing{Name: "Hill School"}}})
+	if !strings.HasSuffix(out.String(), "\tHill School\n") {
+		t.Errorf("got %q", out.String())
+	}
+}

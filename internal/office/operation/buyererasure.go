@@ -33,15 +33,23 @@ func eraseBuyer(c *Call, in *organizer.OrderRef) (out organizer.Erasure, _ error
 	}
 	defer c.indexes.Follow(c, c.Event.Spec.Organization)
 	out.Events = len(all.Events())
-	if out.Complete, err = c.customers().Erase(c, c.Event.Spec.Organization, c.addressOf(&p)); err != nil {
-		return out, err
+	out.Records = len(all)
+	if p.isSubscriber() && !p.Email.IsZero() {
+		out.Records++
 	}
-	for _, records := range []person.Records{all[1:], all[:1]} {
-		isComplete, err := c.erase(records)
+	type step func() (isComplete bool, _ error)
+	customer := func() (bool, error) { return c.customers().Erase(c, c.Event.Spec.Organization, c.addressOf(&p)) }
+	records := func(some person.Records) step { return func() (bool, error) { return c.erase(some) } }
+	steps := []step{records(all), customer}
+	if !p.isSubscriber() {
+		steps = []step{customer, records(all[1:]), records(all[:1])}
+	}
+	out.Complete = true
+	for _, erase := range steps {
+		isComplete, err := erase()
 		if err != nil {
-			return out, err
+			return organizer.Erasure{}, err
 		}
-		out.Records += len(records)
 		out.Complete = out.Complete && isComplete
 	}
 	return out, nil

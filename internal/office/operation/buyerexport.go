@@ -28,6 +28,7 @@ const (
 	kindBallotEntry   = "ballot_entry"
 	kindWaitlistEntry = "waitlist_entry"
 	kindHold          = "hold"
+	kindSubscription  = "subscription"
 )
 
 // openedRecord is a record of personal data, decrypted.
@@ -115,11 +116,16 @@ func (c *Call) openRecord(e *view.Event, r person.Record, address email.Address)
 }
 
 func exportBuyer(c *Call, in *organizer.OrderRef) (out organizer.PersonalData, _ error) {
-	_, records, record, err := c.openRecords(in.Order)
+	p, records, record, err := c.openRecords(in.Order)
 	if err != nil {
 		return out, err
 	}
 	out.Address = exportAddress(&record)
+	out.Items = []organizer.PersonalRecord{}
+	if p.isSubscriber() && !p.Email.IsZero() {
+		out.Items = append(out.Items, organizer.PersonalRecord{Kind: kindSubscription, Name: p.Name, Email: p.Email.String(),
+			Language: p.Language})
+	}
 	payers, err := c.payersOf(records)
 	if err != nil {
 		return out, err
@@ -210,7 +216,7 @@ func (c *Call) payersOf(records []openedRecord) (map[holdfast.HoldID][]organizer
 
 // eachBookedBankEntry visits the entries whose orders are decided, also those that the shards have not booked yet.
 func (c *Call) eachBookedBankEntry(visit func(*organization.BankEntry)) error {
-	if c.User.Organization == "" { // an event from before the first organization has no bank statements
+	if c.organization() == "" { // an event from before the first organization has no bank statements
 		return nil
 	}
 	for _, state := range []organization.BankEntryState{organization.BankEntryDecided, organization.BankEntryBooked} {

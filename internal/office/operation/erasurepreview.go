@@ -32,6 +32,10 @@ func previewErasure(c *Call, in *organizer.OrderRef) (out organizer.ErasurePrevi
 		out.Records[i], err = c.previewRecord(&records[i])
 		return err
 	})
+	if p.isSubscriber() && !p.Email.IsZero() {
+		out.Records = slices.Insert(out.Records, 0, organizer.AffectedRecord{Kind: kindSubscription, Title: c.Event.Spec.Organization,
+			Name: p.Name})
+	}
 	return out, err
 }
 
@@ -128,6 +132,10 @@ func (c *Call) previewHold(r *openedRecord, item *organizer.AffectedRecord) erro
 		return err
 	case link.Transfer != nil:
 		item.Effects = []string{"Their bank transfer " + link.Transfer.Reference.String() + " is cancelled, and its seats go back on sale."}
+		if paid := link.Amount.AmountMinor - link.Transfer.DueMinor; paid > 0 {
+			item.Owed = &holdfast.Money{AmountMinor: paid, Currency: link.Amount.Currency}
+			item.Effects = append(item.Effects, "To refund what they have paid, cancel it yourself before you erase.")
+		}
 	default:
 		item.Effects = []string{"Their payment link for " + locale.English.Money(link.Amount) + " is cancelled, and its seats go back on sale."}
 	}

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -13,17 +14,23 @@ import (
 
 // This file finds the person whom a request names. A ticket cannot name one, because it may change hands before staff act.
 
-// namedPerson is the buyer of an order, the friend of a transfer, or the customer of a payment link or a bank transfer.
+// namedPerson is the buyer of an order, the friend of a transfer, the customer of a payment link or a bank transfer, or a subscriber.
 type namedPerson struct {
-	person.Person // zero if erased, or never given
-	record        person.Record
-	order         *report.Order // nil unless they are a buyer
+	person.Person                    // zero if erased, or never given
+	record        person.Record      // zero for a subscriber
+	subscriber    holdfast.EmailHash // zero for anyone else
+	order         *report.Order      // nil unless they are a buyer
 }
+
+func (p *namedPerson) isSubscriber() bool { return p.subscriber != holdfast.EmailHash{} }
 
 var errPerson = apierror.NotFound("person")
 
-// personNamed takes the id or the code of an order of the call's event, or the id of one of its transfers or holds.
+// personNamed takes the id or the code of an order of the call's event, the id of one of its transfers or holds, or that of a subscriber.
 func (c *Call) personNamed(name string) (none namedPerson, _ error) {
+	if address, ok := parseSubscriberID(name); ok {
+		return c.subscriberNamed(address)
+	}
 	hold, err := holdfast.ParseHoldID(name)
 	if transfer, transferErr := holdfast.ParseTransferID(name); transferErr == nil {
 		hold = transfer.Hold()
@@ -61,7 +68,7 @@ func (c *Call) buyerNamed(order string) (none namedPerson, _ error) {
 	case c.Vault == nil:
 		return none, errNoVault
 	}
-	return namedPerson{o.Person, person.BuyerOf(&o.Order), &o}, nil
+	return namedPerson{Person: o.Person, record: person.BuyerOf(&o.Order), order: &o}, nil
 }
 
 // friendNamed also succeeds for a friend who is erased, so that an erasure can be repeated.
@@ -79,7 +86,7 @@ func (c *Call) friendNamed(id holdfast.HoldID) (namedPerson, error) {
 
 // addressOf returns the hash under which the organization has a person's customer record. It is zero if they have no address.
 func (c *Call) addressOf(p *namedPerson) holdfast.EmailHash {
-	return c.Vault.EmailHash(c.Event.Spec.Organization, p.Email)
+	return cmp.Or(p.subscriber, c.Vault.EmailHash(c.Event.Spec.Organization, p.Email))
 }
 
 // customerRecord is empty if nothing is known of the person's address.
@@ -87,12 +94,16 @@ func (c *Call) customerRecord(p *namedPerson) (customer.Record, error) {
 	return c.customers().Read(c, c.Event.Spec.Organization, c.addressOf(p))
 }
 
-// recordsOf returns the person's named record, and then the organization's other records with the same address.
+// recordsOf returns the person's named record, if any, and then the organization's other records with the same address.
 func (c *Call) recordsOf(p *namedPerson) (person.Records, error) {
+	var named person.Records
+	if !p.isSubscriber() {
+		named = person.Records{p.record}
+	}
 	if p.Email.IsZero() {
-		return person.Records{p.record}, nil
+		return named, nil
 	}
 	others, err := c.Vault.FindEverywhere(c, c.DataClient, p.Email, c.Event.Spec.Organization)
 	others = slices.DeleteFunc(others, func(r person.Record) bool { return r == p.record })
-	return append(person.Records{p.record}, others...), err
+	return append(named, others...), err
 }

@@ -69,15 +69,22 @@ func findOrders(c *Call, in *organizer.FindRequest) (out organizer.FoundOrders, 
 	if err := s.readNamedEvents(); err != nil {
 		return out, err
 	}
-	s.text = ordersearch.NewText(in.Query)
-	s.keys = ordersearch.KeysOf(in.Query)
+	if err := s.resolveBankReference(); err != nil {
+		return out, err
+	}
+	s.text = ordersearch.NewText(s.in.Query)
+	s.keys = ordersearch.KeysOf(s.in.Query)
 	if out, err = s.runStages(ctx); err != nil {
 		return out, err
 	}
 	isAnswered := s.keys.Address.IsZero() && s.stage == byKeys && len(out.Items) > 0
-	if in.Cursor == "" && in.State == "" && !isAnswered {
-		out.OpenPayments, err = s.openPayments()
+	if in.Cursor != "" || in.State != "" || isAnswered {
+		return out, nil
 	}
+	if out.OpenPayments, err = s.openPayments(); err != nil {
+		return out, err
+	}
+	out.Subscriber, err = s.subscriber(&out)
 	return out, err
 }
 

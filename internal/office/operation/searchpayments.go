@@ -22,6 +22,27 @@ const (
 	kindBankTransfer = "bank_transfer"
 )
 
+// resolveBankReference makes a search for the reference of a transfer that has an order one for that order, however it was paid.
+func (s *orderSearch) resolveBankReference() error {
+	reference, ok := holdfast.ParseBankReference(s.in.Query)
+	if !ok {
+		return nil
+	}
+	request := query.BankTransfersRequest{Organization: s.User.Organization, References: []holdfast.BankReference{reference}}
+	parts, err := evenWithoutLeader(s, func(ctx context.Context, opts ...conn.ReadOption) ([]query.Part[[]query.EventTransfer], error) {
+		return conn.AskShards(ctx, s.DataClient, query.BankTransfers, request, opts...)
+	})
+	for _, part := range parts {
+		for _, t := range part.Answer {
+			if t.Transfer.HasOrder {
+				s.in = new(*s.in)
+				s.in.Query = t.Hold.Order().String()
+			}
+		}
+	}
+	return err
+}
+
 // openPayments returns the exact matches and then the similar ones, each in the order in which events are searched.
 func (s *orderSearch) openPayments() ([]organizer.FoundPayment, error) {
 	if !s.May(organizer.SeatManagers) {

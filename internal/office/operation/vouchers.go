@@ -35,7 +35,7 @@ func init() {
 }
 
 func findVoucher(c *Call, in *organizer.VoucherSearch) (none organizer.Voucher, _ error) {
-	shops, err := voucher.Shops(c, c.Client, c.User.Organization)
+	shops, err := c.voucherShops()
 	if err != nil {
 		return none, err
 	}
@@ -129,16 +129,20 @@ func getVoucherReport(c *Call, in *organizer.VoucherReportRequest) (out organize
 	}
 	defer free()
 	out.Items = []organizer.VoucherMonth{}
-	shops, err := voucher.Shops(c, c.Client, c.User.Organization)
+	shops, err := c.voucherShops()
 	if err != nil || len(shops) == 0 {
 		return out, err
 	}
-	ledger, err := report.Ledger(c, c.Client, query.PeriodRequest{Period: period, Organization: c.User.Organization})
-	if err != nil {
-		return out, err
-	}
+	ledgers := map[string]view.LedgerTotals{}
 	for _, shop := range shops {
-		months, err := c.voucherMonths(&shop, period, ledger.Totals)
+		if _, isRead := ledgers[shop.Organization]; !isRead {
+			ledger, err := report.Ledger(c, c.Client, query.PeriodRequest{Period: period, Organization: shop.Organization})
+			if err != nil {
+				return out, err
+			}
+			ledgers[shop.Organization] = ledger.Totals
+		}
+		months, err := c.voucherMonths(&shop, period, ledgers[shop.Organization])
 		if err != nil {
 			return out, err
 		}

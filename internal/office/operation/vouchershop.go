@@ -23,7 +23,7 @@ import (
 func init() {
 	handle(organizer.SetUpVouchers, setUpVouchers)
 	handle(organizer.ListVoucherShops, func(c *Call, _ *organizer.None) (organizer.VoucherShopList, error) {
-		shops, err := voucher.Shops(c, c.Client, c.User.Organization)
+		shops, err := c.voucherShops()
 		list := organizer.VoucherShopList{Items: []organizer.VoucherShop{}}
 		for _, shop := range shops {
 			list.Items = append(list.Items, c.voucherShop(shop.Name, shop.VoucherShop, shop.Published))
@@ -39,6 +39,11 @@ const (
 	// sellerEventsMax is how many of the latest events are searched for a seller.
 	sellerEventsMax = 10
 )
+
+// voucherShops returns those of the caller's organization, or all for an operator who names none.
+func (c *Call) voucherShops() ([]holdfast.EventSummary, error) {
+	return c.Client.FindEvents(c, holdfast.EventFilter{Organization: c.User.Organization, VoucherShops: true})
+}
 
 func (c *Call) voucherShop(name string, kind holdfast.VoucherKind, isPublished bool) organizer.VoucherShop {
 	return organizer.VoucherShop{Event: name, Currency: kind.Currency, Test: kind.Mode == holdfast.ModeTest, Published: isPublished,
