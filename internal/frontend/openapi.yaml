@@ -1992,6 +1992,19 @@ components:
         name: {type: string, description: of their latest order when they signed in}
         dates: {items: {$ref: '#/components/schemas/MyDate'}, type: array, description: 'The coming dates with the next first, and then the past ones with the latest first.'}
         preferences: {$ref: '#/components/schemas/Preferences', description: missing while they cannot be read}
+        bank_transfers:
+          items:
+            properties:
+              event: {type: string, description: its id}
+              name: {type: string}
+              reference: {type: string}
+              due: {$ref: '#/components/schemas/Money', description: what is still to pay}
+              due_on: {type: string, description: 'the last day on which it may arrive, such as 2027-03-12'}
+              url: {type: string, description: of the page with the bank details}
+            type: object
+            required: [event, name, reference, due, due_on, url]
+          type: array
+          description: The reservations that wait for their money, the most urgent first.
       type: object
       required: [email, dates]
       description: MyTickets is what a customer has from one organization.

@@ -1,6 +1,7 @@
 package mail
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -26,6 +27,30 @@ var boughtNothingText = messageText{
 	paragraphs: []string{
 		locale.Message("Your bank transfer has arrived, but it was too little, or your reservation had ended. You have no tickets from it."),
 	},
+}
+
+var cancelledWhilePayingText = messageText{
+	subject:  locale.Message("{title} is cancelled"),
+	linkText: locale.Message("View my order"),
+	paragraphs: []string{
+		locale.Message("Unfortunately, the event has been cancelled. You get back what you have transferred. Please do not transfer any more."),
+	},
+}
+
+var transferReversedText = messageText{
+	subject:  locale.Message("Your bank transfer for {title} was reversed"),
+	linkText: locale.Message("View my order"),
+}
+
+// isOfReversedTransfer reports whether the order's latest reversal is of money that had arrived in the bank account, or of a
+// transfer from the checkout.
+func (data *messageData) isOfReversedTransfer() bool {
+	for _, p := range slices.Backward(data.Payments) {
+		if p.AmountMinor < 0 && p.Corrects != 0 {
+			return data.SaleKind == holdfast.SoldByTransfer || data.Payments[p.Corrects-1].BankEntry != holdfast.BankEntryID{}
+		}
+	}
+	return false
 }
 
 func aboutTransfer(data *messageData, reason holdfast.NotificationReason, name string, tr *locale.Locale) (Message, error) {

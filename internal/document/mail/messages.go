@@ -344,6 +344,12 @@ func compose(
 	}
 	if data.hasBoughtNothing() && (reason == holdfast.NotificationCancelled || reason == holdfast.NotificationRefunded) {
 		texts = boughtNothingText
+		if data.EventCancelled() {
+			texts = cancelledWhilePayingText
+		}
+	}
+	if reason == holdfast.NotificationPaymentReversed && data.isOfReversedTransfer() {
+		texts = transferReversedText
 	}
 	v := newMessageView(data, name, tr)
 	v.Buttons = []brand.Link{{Text: tr.Text(texts.linkText), URL: data.link}}
@@ -595,6 +601,11 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 	case holdfast.NotificationReseated:
 		v.addNewAndKept(data, func(t orderTicket) bool { return data.names(reason, t) })
 	case holdfast.NotificationPaymentReversed:
+		if data.isOfReversedTransfer() {
+			add(tr.Text("Your bank transfer of {amount} was reversed, so this amount is due again. If you did not expect this, please contact your bank or the organizer.",
+				"amount", tr.Money(data.amount)))
+			break
+		}
 		add(tr.Text("We confirmed a payment of {amount} by mistake: it has not arrived. If you have paid, please contact the organizer.",
 			"amount", tr.Money(data.amount)))
 	case holdfast.NotificationTransferred, holdfast.NotificationRecalled, holdfast.NotificationReturned,

@@ -87,11 +87,26 @@ func (s *Service) ChangeVouchers(ctx context.Context, event *eventcache.Event, s
 			err = send(ctx, request)
 		}
 	}
-	if errors.Is(err, holdfast.VoucherUnusable) {
+	switch {
+	case errors.Is(err, holdfast.VoucherUnusable):
 		return ErrVoucherUnusable
+	case errors.Is(err, holdfast.CardOverLimit):
+		return errVoucherOverLimit
+	case errors.Is(err, holdfast.BuyerBanned):
+		return errVoucherBanned
 	}
 	return err
 }
+
+// A voucher carries its card into limits and bans. These errors have the shard's codes, with texts that speak of no card payment.
+var (
+	errVoucherOverLimit = apierror.New(http.StatusConflict, "card_over_limit",
+		"the card that has bought this voucher would have more tickets than one person may buy; the voucher was not charged").
+		WithSubcode("voucher_over_limit")
+	errVoucherBanned = apierror.New(http.StatusConflict, "buyer_banned",
+		"the organizer has banned the buyer, or the card that has bought this voucher; the voucher was not charged").
+		WithSubcode("voucher_banned")
+)
 
 // withVouchers returns the price of which vouchers leave a rest.
 func withVouchers(rest holdfast.Money, vouchers []holdfast.AppliedVoucher) holdfast.Money {

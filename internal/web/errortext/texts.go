@@ -182,6 +182,8 @@ var texts = map[string]string{
 	"hold_awaits_transfer":      locale.Message("These seats are reserved for your bank transfer. Nothing was changed. Please pay it, or cancel it first."),
 	"bank_transfer_unavailable": locale.Message("A bank transfer is not possible for these seats now. Please pay online."),
 	"voucher_code":              locale.Message("This code cannot be used. It may be mistyped, used up, expired, or in another checkout."),
+	"voucher_over_limit":        locale.Message("This gift voucher counts towards the ticket limit of the person who bought it, and this order would exceed that limit. The voucher was not charged. Please pay in another way, or contact the organizer."),
+	"voucher_banned":            locale.Message("This gift voucher cannot pay for this event, and was not charged. Please contact the organizer."),
 	"voucher_unusable":          locale.Message("This gift voucher cannot be used now. Please pay in another way."),
 	"credit_not_offered":        locale.Message("This order cannot be refunded as credit. Nothing was changed."),
 	"invoice_by_email":          locale.Message("Your invoice cannot be downloaded here. You will find it in the email with your order."),

@@ -31,6 +31,8 @@ type MyTicketsResponse struct {
 	// The coming dates with the next first, and then the past ones with the latest first.
 	Dates       []MyDateResponse     `json:"dates"`
 	Preferences *PreferencesResponse `json:"preferences,omitempty"` // missing while they cannot be read
+	// The reservations that wait for their money, the most urgent first.
+	BankTransfers []MyBankTransferResponse `json:"bank_transfers,omitempty"`
 }
 
 // MyDateResponse is an event for which a customer has bought, or was sent a ticket.
@@ -144,6 +146,9 @@ func (s *Service) getMyTickets(r *server.Request, c signin.Customer, organizatio
 	out := MyTicketsResponse{Email: c.Email.String(), Name: c.Name, Dates: []MyDateResponse{}}
 	if isSubscribed, err := s.setMarketing(r, c, organization, nil); err == nil {
 		out.Preferences = &PreferencesResponse{isSubscribed, marketingWording(r, organization, r.Language())}
+	}
+	for _, t := range s.openTransfersOf(r, c, organization) {
+		out.BankTransfers = append(out.BankTransfers, s.transferResponse(&t))
 	}
 	for _, date := range dates {
 		shown := MyDateResponse{Event: date.ID.String(), Name: date.Name, Title: cmp.Or(date.Title, date.Name),

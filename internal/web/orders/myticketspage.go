@@ -64,6 +64,9 @@ func (s *Service) myTicketsPage(p *server.PageRequest, c signin.Customer, scope 
 		if v.Renewals, err = s.myRenewals(p, c.Email, dates); err != nil {
 			return err
 		}
+		if v.Transfers, err = s.myTransfers(p, c, organization); err != nil {
+			return err
+		}
 	}
 	if dates, err = s.openDates(p.Request, c.Email, dates, choice); err != nil {
 		return err

@@ -1,6 +1,10 @@
 package page
 
-import "io"
+import (
+	"io"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
 
 // FindView is the sign-in to My tickets: /find. It looks the same whether or not the address has tickets.
 type FindView struct {
@@ -24,6 +28,7 @@ type MyTicketsView struct {
 	IsRemembered bool
 	Preferences  *Preferences // may be nil
 	Renewals     []MyRenewal
+	Transfers    []MyBankTransfer
 
 	Dates      []MyDate
 	Later      []Link // coming dates for which the page has no room
@@ -36,6 +41,14 @@ type MyTicketsView struct {
 type Preferences struct {
 	Organization, Wording string
 	IsSubscribed          bool
+}
+
+// MyBankTransfer is a reservation that a customer has yet to pay.
+type MyBankTransfer struct {
+	Event            EventHead
+	Reference, DueOn string
+	Due              holdfast.Money
+	Path             string // of the page with the bank details
 }
 
 // MyDate is what a customer has for one date.

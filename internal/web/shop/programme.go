@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
@@ -89,7 +90,8 @@ func voucherShopLinks(p *server.PageRequest, index *programmeIndex) (links []pag
 	organization := p.PathValue("organization")
 	for _, e := range index.voucherShops {
 		if e.Organization == organization || organization == "" && len(index.ofOrganization) <= 1 {
-			links = append(links, page.Link{Text: p.BrandOf(e.Organization).Text(p.Locale, cmp.Or(e.Title, e.Name)), URL: "/e/" + e.Name})
+			title := p.BrandOf(e.Organization).Text(p.Locale, cmp.Or(e.Title, e.Name))
+			links = append(links, page.Link{Text: brand.TranslateVoucherText(p.Locale, title), URL: "/e/" + e.Name})
 		}
 	}
 	return links
