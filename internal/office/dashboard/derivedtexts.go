@@ -13,7 +13,7 @@ var _ = [][]string{
 	{"Open", "Closed", "Drawing", "Expired", "Outdated", "Past", "Drafts"},
 	{"Sold", "Given", "Credited", "Spent", "Paid out"},
 	{"Passed", "Skipped"},
-	{"Purchase", "Waitlist entry", "Ballot entry"},
+	{"Purchase", "Waitlist entry", "Ballot entry", "Subscription"},
 	{"Card", "Invoice", "Complimentary", "Voucher", "Phase", "Other", "Guests"},
 	{"Kept fees", "Kept price", "Game share"},
 	// The checks of an event, and the fields of a bank's table.

@@ -3,9 +3,11 @@ package dashboard
 import (
 	"fmt"
 	"net/url"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
@@ -46,9 +48,9 @@ func (d *Dashboard) erasePerson(req *request) error {
 	return req.redirectWithSuccess(next, fmt.Sprintf("Their personal data was erased. Records: %d. Events: %d.", erased.Records, erased.Events))
 }
 
-// namesOrder reports whether a person is named by their order, and not by a transfer or a hold.
+// namesOrder reports whether a person is named by their order, and not by a transfer, a hold or a subscription.
 func namesOrder(name string) bool {
 	_, transferErr := holdfast.ParseTransferID(name)
 	_, holdErr := holdfast.ParseHoldID(name)
-	return transferErr != nil && holdErr != nil
+	return transferErr != nil && holdErr != nil && !strings.HasPrefix(name, operation.SubscriberPrefix)
 }
