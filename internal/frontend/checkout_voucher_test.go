@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
@@ -98,6 +100,11 @@ func TestAVoucherAndACardPayTogether(t *testing.T) {
 	s.wantBalance(code, 0)
 	if by := fmt.Sprint(s.Show(order).PaidBy); by != "[voucher payment]" {
 		t.Errorf("it is paid by %s", by)
+	}
+
+	preview := webtest.StaffCall(s.FullShop, organizer.PreviewCancellation, organizer.Cancellation{EventAction: organizer.EventAction{Event: "first"}})
+	if preview.Refund.AmountMinor != 5500 || preview.Credit == nil || preview.Credit.AmountMinor != 5000 {
+		t.Errorf("a cancellation would refund %v, and give %v as credit", preview.Refund, preview.Credit)
 	}
 
 	webtest.StaffCall(s.FullShop, organizer.Refund, organizer.RefundRequest{OrderAction: s.Action(order), AmountMinor: new(int64(6500))})
@@ -281,6 +288,72 @@ func TestStaffAndReturnsGiveCredit(t *testing.T) {
 	b.Form(s.Frontend, link, strings.Replace(link, "?", "/return?", 1), url.Values{"as_credit": {"true"}}).Want(303)
 	emails, _ = s.Settle()
 	s.wantCredit(emails, 6000)
+}
+
+func TestCreditFollowsACorrectedAddress(t *testing.T) {
+	t.Parallel()
+	s := newGiftShop(t)
+	b := webtest.NewBrowser(t)
+	order := s.Buy(b, 2, "ann@example.org")
+	s.Settle()
+	var credits []string
+	for number := range uint16(2) {
+		webtest.StaffCall(s.FullShop, organizer.Refund, organizer.RefundRequest{OrderAction: s.Action(order), AmountMinor: new(int64(500)), AsCredit: true})
+		s.Settle()
+		credits = append(credits, holdfast.CreditOrderID(s.vouchers.ID, webtest.MustOrder(t, order), number+1).String())
+	}
+	correct := func(order, address string) {
+		webtest.StaffCall(s.FullShop, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.Action(order), Email: address})
+	}
+	correct(credits[1], "friend@example.org")
+	s.Settle()
+	movesTo := func(address string, change func()) {
+		t.Helper()
+		link := s.Link(credits[0])
+		code := webtest.NewBrowser(t).Get(s.Frontend, link).Find(voucherCodePattern)
+		change()
+		emails, _ := s.Settle()
+		emails = slices.DeleteFunc(emails, func(e webtest.SentEmail) bool { return e.Event.ID != s.vouchers.ID || e.To.Email.String() != address })
+		if len(emails) != 1 {
+			t.Fatalf("%s gets %d emails with credit, want 1", address, len(emails))
+		}
+		s.wantBalance(regexp.MustCompile(voucherCodePattern).FindString(emails[0].Message.Text), 500)
+		s.balance(s.Frontend, code).Want(422)
+		webtest.NewBrowser(t).Get(s.Frontend, link).Want(410)
+	}
+
+	movesTo("anna@example.org", func() {
+		b.Form(s.Frontend, "/o/"+order, "/o/"+order+"/email", url.Values{"email": {"anna@example.org"}}).Want(303)
+	})
+	movesTo("anne@example.org", func() {
+		correct(order, "anne@example.org")
+		correct(order, "anne@example.org")
+	})
+	movesTo("annie@example.org", func() { // after a correction that was cut short
+		for _, id := range []string{order, credits[0]} {
+			o := s.Order(id)
+			_, err := s.Vault.ChangeEmail(t.Context(), s.Cluster.Client, o.Event, o.ID, email.MustParse("annie@example.org"))
+			must(t, err)
+		}
+		correct(order, "annie@example.org")
+	})
+	if got := s.Show(credits[1]).Email; got != "friend@example.org" {
+		t.Errorf("the credit that was given away has gone to %s", got)
+	}
+	signInTo(s.FullShop, "ann@example.org").Get(s.Frontend, "/find").WantNoText("Vouchers and credit")
+}
+
+func TestAVoucherOverItsCardsLimitIsNamed(t *testing.T) {
+	t.Parallel()
+	s := newGiftShop(t, "rules: {seats_per_buyer: 2}\n")
+	code := s.newCode()
+	s.Buy(webtest.NewBrowser(t), 2, "bob@example.org") // with the same card
+	s.Settle()
+	b := webtest.NewBrowser(t)
+	addVoucher(b, s.Frontend, s.holdBest(b, 1).ID, code).WantError(409, "card_over_limit")
+	b.FormAndBack(s.Frontend, firstCheckout, url.Values{"action": {"voucher"}, "voucher": {code}}).
+		WantText("The voucher was not charged").WantNoText("cancelled the payment")
+	s.wantBalance(code, 5000)
 }
 
 func TestNothingAsksForVouchersWithoutAVoucherShop(t *testing.T) {

@@ -160,3 +160,24 @@ func TestStaffSeeThatAPaymentLinkHasBounced(t *testing.T) {
 	c.Owner.Get(c.Frontend, "/dashboard/events/first/sell/payment-links").
 		WantText(`typo@example.org. <span class="pill bad">Email bounced`).WantNoText("ada@example.org. <span")
 }
+
+func TestStaffFindASubscriberWithoutAnOrder(t *testing.T) {
+	t.Parallel()
+	s := webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithFees)
+	const address = "nora@example.org"
+	signInTo(s, address).Form(s.Frontend, "/find", "/find/preferences", url.Values{"organization": {"acme"}, "marketing": {"yes"}}).Want(303)
+	search := func() webtest.Response {
+		return s.Owner.Form(s.Frontend, "/dashboard/orders", "/dashboard/orders", url.Values{"find": {address}}).Want(200)
+	}
+	path := search().Find(`href="([^"]+/sub_\w+)/customer"`)
+	s.Owner.Get(s.Frontend, path+"/customer").Want(200).WantText(address, "Subscribed").WantNoText("Back to the order")
+	s.Owner.Get(s.Frontend, strings.Replace(path, "/dashboard/", "/dashboard/api/", 1)+"/personal-data").Want(200).
+		WantText(address, "Email me news")
+	s.Owner.Form(s.Frontend, path+"/customer", path+"/unsubscribe", nil).Want(303)
+	s.Owner.Get(s.Frontend, path+"/customer").WantText("Withdrawn on")
+	for range 2 {
+		s.Owner.Form(s.Frontend, path+"/personal-data", path+"/erase", url.Values{"sure": {"on"}, "email": {address}}).Want(303)
+	}
+	s.Owner.Get(s.Frontend, path+"/customer").WantNoText(address)
+	search().WantNoText("/sub_")
+}

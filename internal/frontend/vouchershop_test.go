@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/store/person"
@@ -33,8 +34,9 @@ type giftShop struct {
 	vouchers holdfast.EventRef
 }
 
-func newGiftShop(t *testing.T) giftShop {
-	s := giftShop{FullShop: webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithFees)}
+// newGiftShop takes further lines of the show's file.
+func newGiftShop(t *testing.T, more ...string) giftShop {
+	s := giftShop{FullShop: webtest.NewFullShop(t, webtest.TwoDatesFile+webtest.WithFees+strings.Join(more, "\n"))}
 	s.Owner.Get(s.Frontend, "/dashboard/vouchers").Want(200).WantText("VAT may be due at once")
 	s.staffForm("/dashboard/vouchers", url.Values{"action": {"setup"}, "currency": {"EUR"}, "amounts": {"50, 25"}, "any_amount": {"on"},
 		"valid_months": {"36"}, "time_zone": {"Europe/Berlin"}}).Want(303)
@@ -176,14 +178,39 @@ func TestCreditIsEmailedLikeAVoucher(t *testing.T) {
 		t.Errorf("the email is partly in English:\n%s", sent.Message.Text)
 	}
 
-	b := webtest.NewBrowser(t)
-	b.Form(s.Frontend, "/find", "/find", url.Values{"email": {"bob@example.org"}}).Want(200)
-	webtest.Until(t, "the code is emailed", func() bool {
+	signInTo(s.FullShop, "bob@example.org").Get(s.Frontend, "/find").Want(200).
+		WantText("Vouchers and credit", "€12.30", page.Find(voucherCodePattern))
+}
+
+// signInTo returns a browser that is signed in to My tickets. It drops other emails.
+func signInTo(s *webtest.FullShop, address string) *webtest.Browser {
+	s.T.Helper()
+	s.Settle()
+	b := webtest.NewBrowser(s.T)
+	b.Form(s.Frontend, "/find", "/find", url.Values{"email": {address}}).Want(200)
+	var emails []webtest.SentEmail
+	webtest.Until(s.T, "the code is emailed", func() bool {
 		emails, _ = s.Settle()
 		return len(emails) > 0
 	})
-	next := b.Form(s.Frontend, "/find", "/find", url.Values{"action": {"code"}, "code": {webtest.CodeIn(emails[0].Message.Text)}}).Want(303)
-	b.Get(s.Frontend, next.Header.Get("Location")).Want(200).WantText("Vouchers and credit", "€12.30", page.Find(voucherCodePattern))
+	b.Form(s.Frontend, "/find", "/find", url.Values{"action": {"code"}, "code": {webtest.CodeIn(emails[0].Message.Text)}}).Want(303)
+	return b
+}
+
+func TestAnOperatorFindsTheVouchersOfAllOrganizations(t *testing.T) {
+	t.Parallel()
+	s := newGiftShop(t)
+	order, _ := s.buyFifty(webtest.NewBrowser(t))
+	office := operation.New(operation.Config{DataClient: s.Cluster.Client})
+	defer office.Close()
+	for organization, want := range map[string]int{"": 1, "acme": 1, "bolt": 0} {
+		shops, err := organizer.ListVoucherShops.Call(t.Context(), office.AsOperator(organization), organizer.None{})
+		must(t, err)
+		search := organizer.VoucherSearch{Voucher: s.Order(order.String()).Code.String() + "-1"}
+		if _, err = organizer.FindVoucher.Call(t.Context(), office.AsOperator(organization), search); len(shops.Items) != want || (err == nil) != (want == 1) {
+			t.Errorf("an operator of %q finds %d shops, and the voucher with the error %v", organization, len(shops.Items), err)
+		}
+	}
 }
 
 func TestAVoucherShopSpeaksTheBuyersLanguageAndAsksForNoPromoCode(t *testing.T) {
@@ -191,6 +218,7 @@ func TestAVoucherShopSpeaksTheBuyersLanguageAndAsksForNoPromoCode(t *testing.T) 
 	s := newGiftShop(t)
 	b := webtest.NewBrowser(t)
 	b.Header.Set("Accept-Language", "de")
+	b.Get(s.Frontend, "/").WantText(voucherShopPage).WantNoText("Gift vouchers")
 	b.API(s.Frontend, "POST", "/api/v1/events/acme-vouchers/holds",
 		shop.CreateHoldRequest{General: &shop.GeneralRequest{Section: 1, Count: 1}}).Want(201)
 	for _, path := range []string{"/seats", "/checkout"} {
