@@ -21,26 +21,35 @@ var (
 	from = flag.String("from", "", "with -into, add only the texts of the source files that match this regular expression")
 )
 
-// TestStaffCatalogues checks that the catalogues translate the texts that staff read.
+// TestStaffCatalogues checks that the catalogues have exactly the texts that staff read, apart from those of the shop.
 func TestStaffCatalogues(t *testing.T) {
 	found := staffSources(t)
 	if len(found) < 2000 {
 		t.Fatalf("only %d texts in the sources, want at least 2000", len(found))
 	}
 	for _, l := range All[1:] {
-		if *update && *into != "" {
+		if *update {
 			updateStaffCatalogues(t, l, found)
 			continue
 		}
-		missing := 0
+		used := map[string]bool{}
 		for _, m := range slices.SortedFunc(maps.Keys(found), compare) {
+			used[m.text] = true
 			if translation := l.ForStaff().texts[m.text]; translates(translation, m) {
 				checkStaffText(t, m, translation, found[m])
 			} else {
-				missing++
+				t.Errorf("%s lacks %q (%s); go test ./internal/document/locale -update adds it, and you write the text",
+					l.Name, m.text, found[m][0])
 			}
 		}
-		t.Logf("%s lacks %d of %d texts", l.Name, missing, len(found))
+		for _, file := range l.staffCatalogues() {
+			for text := range parseCatalogue([]byte(read(t, file))) {
+				if !used[text] {
+					t.Errorf("%s has %q, which is unused or in another catalogue too; -update removes it", file, text)
+				}
+				delete(used, text)
+			}
+		}
 	}
 }
 

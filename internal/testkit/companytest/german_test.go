@@ -110,7 +110,7 @@ func (w *walker) readInGerman(p *page) {
 	for _, line := range w.english.Find(body) {
 		if key := "English: " + digits.ReplaceAllString(line, "0"); !w.seen[key] {
 			w.seen[key] = true
-			w.Logf("%s: %s in German has English: %q", w.name, p.url.Path, line)
+			w.Errorf("%s: %s in German has English: %q", w.name, p.url.Path, line)
 		}
 	}
 }
