@@ -226,7 +226,7 @@ func continuesSeat(text string) bool {
 }
 
 // separator matches where texts are joined: the end of a sentence, or the punctuation of a list.
-var separator = regexp.MustCompile(`[.?!;:,] | [·›–×+] |\n| \(|[.:)]$`)
+var separator = regexp.MustCompile(`[.?!;:,] | [·›–×+] |\n| \(|[.:)]$|^[·:] |^\(|\): `)
 
 // parts offers the readings of a text as two texts with a separator, until done.
 func (r *phraseReader) parts(english string, done func() bool, offer func(reading)) {

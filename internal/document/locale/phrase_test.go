@@ -19,7 +19,10 @@ func TestFinishedTextsAreTranslated(t *testing.T) {
 		"Amount: give an amount such as 15.00; nothing was changed.":  "Betrag: geben Sie einen Betrag wie 15,00 an; es wurde nichts geändert.",
 		"Reseated from Standing, row A, seat 1 to Box, row B, seat 2": "Umplatziert von Standing, Reihe A, Platz 1 nach Box, Reihe B, Platz 2",
 
-		"−CHF\u00a01,000.00":           "−1.000,00_CHF",
+		"−CHF\u00a01,000.00":                                  "−1.000,00_CHF",
+		" · Wed 17 Feb 2027, 13:00":                           " · Mi., 17. Feb. 2027, 13:00",
+		": 10% of the net box office":                         ": 10_% von den Karteneinnahmen netto",
+		" (5 May 2027): €1.00 per paid ticket, after refunds": " (5. Mai 2027): 1,00_€ pro bezahltem Ticket, nach Erstattungen",
 		"7.5%":                         "7,5_%",
 		"Friday, 12 March 2027, 19:30": "Freitag, 12. März 2027, 19:30",
 		"Tue 5 Oct 2027, 19:30 · Kiel": "Di., 5. Okt. 2027, 19:30 · Kiel",
