@@ -177,5 +177,5 @@ func TestTheCashierSellsTwoDatesAtOnce(t *testing.T) {
 	page = open(page.WantText("€102.00").Find(`href="([^"]+)">Take the payment`)).WantText("€102.00", "sell each date on its own")
 	sale := url.Values{"hold": {hold}, "total": {"10200"}, "by": {"cash"}, "cash": {"110"},
 		page.Find(`name="(answers\.[^"@]+)"`): {"Ada Byron"}, page.Find(`name="(answers\.[^"]+@second)"`): {"Bob Byron"}}
-	submit(page, first+"/complete", sale).WantText("change €8.00", "€102.00 · 2 dates", "purchase=true")
+	submit(page, first+"/complete", sale).WantText("Change €8.00", "€102.00 · 2 dates", "purchase=true")
 }

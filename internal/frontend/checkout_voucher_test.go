@@ -211,7 +211,7 @@ func TestTheBoxOfficeTakesVouchers(t *testing.T) {
 	cash := url.Values{"hold": {hold}, "by": {"cash"}, "total": {"3350"}, "due": {"1000"}, "cash": {"20"}}
 	s.staffForm(till+"/complete", cash).WantText("17.00 is left to pay")
 	cash.Set("due", "1700")
-	s.Owner.Get(s.Frontend, s.staffForm(till+"/complete", cash).Want(303).Header.Get("Location")).WantText("change €3.00", "Voucher, Cash")
+	s.Owner.Get(s.Frontend, s.staffForm(till+"/complete", cash).Want(303).Header.Get("Location")).WantText("Change €3.00", "Voucher, Cash")
 	s.wantBalance(code, 0)
 
 	sale = organizer.SellRequest{EventAction: organizer.EventAction{Event: "first"}, Selection: organizer.Selection{Best: 2}, By: "invoice",

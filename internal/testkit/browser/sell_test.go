@@ -95,7 +95,7 @@ func TestTillKeepsItsTotalAndPayButtonsInView(t *testing.T) {
 		}`)
 		v.untilText("the total follows", "#total", "€2,018.00")
 		v.check("till-64")
-		v.eval("list the tickets, and go to the top", `{ document.querySelector('.item details').open = true; scrollTo(0, 0) }`)
+		v.eval("list the tickets, and go to the top", `{ document.querySelector('.line-item details').open = true; scrollTo(0, 0) }`)
 		v.until("the total and the buttons are in view", inView)
 		v.eval("go to the middle", `scrollTo(0, 1200)`)
 		v.until("they are still in view", inView)

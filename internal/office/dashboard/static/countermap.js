@@ -1,27 +1,30 @@
 // Shows the shop's map at the box office. The states of the seats come with each basket: see seatStates in sell.go.
 import { AVAILABLE, HELD, readVenue, SOLD } from "./shop/venue.js";
 import { newMap } from "./shop/map.js";
+import { count, language, t } from "./texts.js";
 
 const STATES = { ".": AVAILABLE, a: AVAILABLE, x: HELD, h: HELD, "-": SOLD };
-const TEXTS = { ".": "available", a: "available, in an allocation", x: "in the basket", h: "held", "-": "taken" };
-const ACCESS = ["", ", companion's seat", ", wheelchair space"];
+const TEXTS = { ".": t('available'), a: t('available, in an allocation'), x: t('in the basket'), h: t('held'), "-": t('taken') };
+const ACCESS = ["", `, ${t('companion seat')}`, `, ${t('wheelchair space')}`];
 
 // newCounterMap draws the map document into root. press is called with a seat that can be added or removed.
 export function newCounterMap(root, document, press) {
   const venue = readVenue(document);
-  const format = new Intl.NumberFormat("en", { style: "currency", currency: venue.currency });
+  const format = new Intl.NumberFormat(language, { style: "currency", currency: venue.currency });
   const price = (tier) => format.format(venue.tiers[tier].price_minor / 10 ** root.dataset.decimals);
   let letters = "";
+  for (const shape of venue.shapes) shape.text = { Stage: t('Stage'), Field: t('Field') }[shape.text] || shape.text;
 
   function lines(seat) {
     const row = venue.rowOf[seat], tier = venue.tier[seat];
+    const name = { section: row.section.name, row: row.label, seat: venue.number(row, row.units.indexOf(seat)) };
     return [
-      `${row.section.name}, ${row.named ? '' : 'row '}${row.label}, seat ${venue.number(row, row.units.indexOf(seat))}`,
+      row.named ? t('{section}, {row}, seat {seat}', name) : t('{section}, row {row}, seat {seat}', name),
       `${price(tier)}, ${venue.tiers[tier].name}${ACCESS[venue.access[seat]]}: ${TEXTS[letters[seat]] ?? ""}`,
     ];
   }
   const isOpen = (seat) => ".ax".includes(letters[seat]);
-  const note = (section) => (section.available ? `${section.available} available` : "");
+  const note = (section) => (section.available ? t('{count} available', { count: count(section.available) }) : "");
 
   venue.filter({ count: 1, tier: -1 });
   root.hidden = false;

@@ -105,7 +105,7 @@ function showChange() {
 form.addEventListener("input", showChange);
 form.addEventListener("change", ({ target }) => {
   if (target.matches("select.all")) {
-    for (const select of target.closest(".item").querySelectorAll("select[name]")) select.value = target.value;
+    for (const select of target.closest(".line-item").querySelectorAll("select[name]")) select.value = target.value;
   }
   if (target.name === "without_fees" || (target.closest("#basket") && !target.closest("[data-kept]"))) change();
 });
