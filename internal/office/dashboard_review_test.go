@@ -155,7 +155,7 @@ func TestTheEditorAndItsReviewSpeakGerman(t *testing.T) {
 	b.post("/dashboard/language", "language", "de", "back", gala)
 	// The category has a name that the catalogue knows, and must keep it.
 	f := b.form(gala+"/edit/prices").is(200, "Preiskategorien", `value="25,00"`).send("tiers[stalls].name", "Balcony").confirm()
-	f.send("tiers[stalls].price", "").wrong("tiers[stalls].price", "Füllen Sie dieses Feld aus").
+	f.send("tiers[stalls].price", "").wrong("tiers[stalls].price", "Bitte ausfüllen").
 		send("tiers[stalls].price", "1.030,50").is(200, `<td>Preiskategorien › Balcony › Preis<td class="note">25,00<td>1030,50`).confirm()
 	version := b.current().Version
 	b.form(gala + "/edit/prices").send().saved()
