@@ -67,6 +67,10 @@ wolves-2041-11-01-1930|2041-11-01 19:30|Owls|Top|[7000 2500]`)
 	expect(`wolves|2041-10-03 19:30|Sharks|Derby|[6000 2800]
 wolves-2041-10-04|2041-10-04 16:00|Bears|Weekday|[3000 3000]
 wolves-2041-11-02-1930|2041-11-02 19:30|Owls|Derby|[7000 2800]`)
+
+	// The first date has the show's name, and still gives a copy its class.
+	b.post(wolves+"/edit/copy", "name", "play-off", "starts", "2042-03-01T19:30").want(200, "This is the copy")
+	b.get("/dashboard/events/play-off/sell").want(200, "€60.00")
 }
 
 func TestTheEditorOfDatesKeepsTheShowsSeason(t *testing.T) {

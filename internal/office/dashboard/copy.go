@@ -66,7 +66,7 @@ func (req *request) repeatDate() (err error) {
 func (req *request) copyShow() error {
 	const titleBytesMax = 29 // leaves room for the day in a short name
 	in := organizer.ShowCopy{
-		EventRef: req.eventRef(),
+		EventRef: organizer.EventRef{Event: req.Event.ID.String()}, // its name may also be the show's
 		Name:     req.PostFormValue("name"),
 		Title:    req.PostFormValue("title"),
 		Starts:   []string{req.PostFormValue("starts")},
