@@ -19,6 +19,7 @@ var ownMultiplexers = map[string]string{
 	"cmd/internal/adminserver/admin.go":      "it has its own port, reads no bodies, and limits concurrent requests",
 	"cmd/internal/join/server.go":            "it has its own port, and limits its bodies and connections",
 	"cmd/internal/bench/bareshop.go":         "it is the minimal shop that a benchmark compares with",
+	"internal/testkit/peers/shop.go":         "it is the minimal shop on PostgreSQL that a benchmark compares with",
 	"internal/testkit/webtest/issuer.go":     "it is the OpenID Connect provider of tests",
 }
 
