@@ -23,6 +23,7 @@ var foreignMessages = map[string]string{
 	"internal/document/mail/smtp.go":      "without an enhanced code, 550 means both an unknown mailbox and a refused sender",
 
 	"internal/testkit/tools/compatibility/goapi.go": "apidiff names what has changed only in its message",
+	"internal/office/dashboard/static/upload.js":    "staff's catalogues are keyed by the English texts of the API; it only shows them",
 }
 
 var (
@@ -83,7 +84,7 @@ func TestNoMessageIsMatchedByItsText(t *testing.T) {
 	for _, name := range scripts {
 		source, err := os.ReadFile(name)
 		must(t, err)
-		if found := scriptReadsMessage.Find(source); found != nil {
+		if found := scriptReadsMessage.Find(source); found != nil && foreignMessages[name] == "" {
 			t.Errorf("%s matches the text of a message (%s): use the error's code", name, found)
 		}
 	}

@@ -94,8 +94,8 @@ var buyerFiles = []string{
 	"../../document/wallet/*.go", "../../../client/email/*.go",
 }
 
-// forPrograms lists the codes of errors in buyerFiles that only programs get.
-var forPrograms = []string{"payment_forged", "shop_key", "too_large"}
+// forPrograms lists the codes of errors in buyerFiles that only programs or staff get.
+var forPrograms = []string{"no_load_generator", "payment_forged", "shop_key", "too_large"}
 
 // staffOutcomes lists the outcomes that only staff and programs can meet.
 var staffOutcomes = []holdfast.Outcome{
