@@ -43,8 +43,6 @@ var newLines = []exception{
 	{`/file$`, `.*`},
 	// Since v0.2.0, an open invoice names the holder of the account.
 	{`/receipts\.pdf`, `Account holder: .+`},
-	// Since v0.2.0, an invoice quotes the reference of its sale.
-	{`/receipts\.pdf`, `Your reference.*|R-114`},
 }
 
 // The frozen site has so many imported orders, and so many exchanges, each of one ticket.

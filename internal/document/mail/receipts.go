@@ -203,18 +203,17 @@ func (r *Receipts) composeForBuyer(ctx context.Context, reason holdfast.Notifica
 		message, ok, err = r.aboutTickets(ctx, reason, data, to, l)
 	}
 	if err == nil {
-		err = r.attachInvoices(&message, data, invoices, to, l)
+		err = r.attachInvoices(&message, invoices, to, l)
 	}
 	return message, ok, err
 }
 
 // attachInvoices adds some invoices and credit notes to a message as one file, if there are any.
-func (r *Receipts) attachInvoices(message *Message, data *messageData, invoices []holdfast.Receipt, to person.Person,
-	l *locale.Locale) error {
+func (r *Receipts) attachInvoices(message *Message, invoices []holdfast.Receipt, to person.Person, l *locale.Locale) error {
 	if len(invoices) == 0 {
 		return nil
 	}
-	file, err := r.cfg.Printer.Receipts(invoices, "", to, l, data.purchase.Orders...)
+	file, err := r.cfg.Printer.Receipts(invoices, "", to, l)
 	message.Invoice = file.Content
 	message.InvoiceName = file.Name
 	return err

@@ -58,7 +58,7 @@ func (r *Receipts) aboutGameToHolder(ctx context.Context, data *messageData, tra
 			message, ok, err = aboutGame(data, data.link, to.Name, false, tr)
 		}
 		if err == nil {
-			err = r.attachInvoices(&message, data, invoices, to, tr)
+			err = r.attachInvoices(&message, invoices, to, tr)
 		}
 		return message, ok, err
 	}

@@ -23,8 +23,8 @@ type File struct {
 
 // PDF returns the documents of an order, each from a new A4 page. If number is not empty, the file has only that
 // document. buyer is from person.Invoices.Addressee. The same arguments give the same bytes. Without any
-// document, the error is of the code not_found. An invoice quotes the reference that staff gave its order, if that is in orders.
-func PDF(all []holdfast.Receipt, number string, buyer person.Person, l *locale.Locale, orders ...holdfast.Order) (File, error) {
+// document, the error is of the code not_found.
+func PDF(all []holdfast.Receipt, number string, buyer person.Person, l *locale.Locale) (File, error) {
 	all = slices.DeleteFunc(slices.Clone(all), func(r holdfast.Receipt) bool {
 		return number != "" && r.Number != number
 	})
@@ -37,7 +37,6 @@ func PDF(all []holdfast.Receipt, number string, buyer person.Person, l *locale.L
 	}
 	for i := range all {
 		s.r = &all[i]
-		s.reference = referenceOf(s.r.Order, orders)
 		if !isOnlyDonation(s.r) {
 			s.draw()
 		}
@@ -53,16 +52,6 @@ func PDF(all []holdfast.Receipt, number string, buyer person.Person, l *locale.L
 	}
 	file.Content, file.Missing = s.Finish(title, l.Tag)
 	return file, nil
-}
-
-// referenceOf returns the reference that staff have given at the sale, such as the number of a purchase order, or "".
-func referenceOf(id holdfast.OrderID, orders []holdfast.Order) string {
-	for i := range orders {
-		if o := &orders[i]; o.ID == id && o.SaleKind.ByStaff() {
-			return o.Payment
-		}
-	}
-	return ""
 }
 
 // The layout, in points. It also fits on Letter paper.
@@ -95,7 +84,6 @@ type sheet struct {
 
 	isInvoice bool
 	to        person.Billing
-	reference string
 }
 
 func (s *sheet) heading() string { return Heading(s.r.Kind, s.r.Number, s.isInvoice, s.l) }
@@ -141,9 +129,6 @@ func (s *sheet) draw() {
 		s.fact(l.Text("Event date"), l.Start(timezone.In(r.Starts.UnixMilli(), r.TimeZone), r.DayOnly))
 	}
 	s.fact(l.Text("Order code"), r.Code.String())
-	if s.isInvoice && s.reference != "" {
-		s.fact(l.Text("Your reference"), s.reference)
-	}
 	s.fact(l.Text("Payment method"), methodText(r, l))
 
 	taxes := r.Taxes()

@@ -155,19 +155,18 @@ func TestOtherProgramsReadAnInvoice(t *testing.T) {
 		"open": {open, school, []string{"Stadttheater GmbH Theaterplatz 1, 12345 Neustadt Tax ID: DE123456789 Billed to " +
 			"Hill School 1 Hill Road, Portside Tax ID: GB987654321 Invoice E7-000012", "Due on 30 January 2027",
 			"Event date Friday, 12 March 2027, 19:30", "Please pay €340.00 by 30 January 2027", "Pay to: IBAN DE02",
-			"Account holder: Stadttheater GmbH", "Your reference PO 4711",
+			"Account holder: Stadttheater GmbH",
 			"28 × Stalls, Pupil 7% €314.02 €21.98 €336.00 Fees 19% €3.36 €0.64 €4.00 Total €317.38 €22.62 €340.00 By tax rate"},
 			[]string{"Steffi", "is paid", "test mode", "Corrects"}},
 		"partly":  {partly, school, []string{"We have received €100.00 so far.", "Please pay €240.00"}, []string{"is paid"}},
 		"settled": {settled, school, []string{"This invoice is paid."}, []string{"Please pay"}},
 		"named":   {open, person.Person{Name: school.Name}, []string{"Billed to Steffi Meier Invoice"}, nil},
-		"paid":    {online, school, []string{"Invoice E7", "This invoice is paid."}, []string{"Please pay", "Due on", "PO 4711"}},
+		"paid":    {online, school, []string{"Invoice E7", "This invoice is paid."}, []string{"Please pay", "Due on"}},
 		"receipt": {online, person.Person{Name: school.Name}, []string{"Receipt E7"}, []string{"Billed", "Steffi", "is paid"}},
 		"credit": {credit, school, []string{"Hill School", "Credit note E7-000012", "test mode", "Corrects Invoice E7-000003",
 			"Reason Refund"}, []string{"is paid", "By tax rate"}},
 	} {
-		order := holdfast.Order{ID: c.document.Order, SaleKind: c.document.SaleKind, Payment: "PO 4711"}
-		file, err := PDF([]holdfast.Receipt{c.document}, "", c.buyer, locale.English, order)
+		file, err := PDF([]holdfast.Receipt{c.document}, "", c.buyer, locale.English)
 		path := filepath.Join(cmp.Or(*keep, t.TempDir()), name+".pdf")
 		if err = cmp.Or(err, os.WriteFile(path, file.Content, 0o600)); err != nil {
 			t.Fatal(err)

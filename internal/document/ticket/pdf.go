@@ -135,9 +135,9 @@ func (s *sheet) withPrintableTexts(t Printable) Printable {
 
 // Receipts is receipt.PDF, with a report of the characters that cannot be printed.
 func (p *Printer) Receipts(
-	all []holdfast.Receipt, number string, buyer person.Person, l *locale.Locale, orders ...holdfast.Order,
+	all []holdfast.Receipt, number string, buyer person.Person, l *locale.Locale,
 ) (receipt.File, error) {
-	file, err := receipt.PDF(all, number, buyer, l, orders...)
+	file, err := receipt.PDF(all, number, buyer, l)
 	if err == nil {
 		p.report(all[0].Order, file.Missing)
 	}

@@ -170,6 +170,6 @@ func printReceipts(c *Call, in *organizer.ReceiptsPrintRequest) (organizer.File,
 	if err := c.takeTurn(budget.PDF, 0); err != nil {
 		return organizer.File{}, err
 	}
-	file, err := c.Printer.Receipts(all, in.Number, addressee, language(o), o.Order)
+	file, err := c.Printer.Receipts(all, in.Number, addressee, language(o))
 	return pdfFile(file.Name, file.Content), err
 }

@@ -53,7 +53,7 @@ func (s *Service) receiptsPDF(r *server.Request, order holdfast.Order) error {
 	}
 	var file receipt.File
 	if err := r.InTurn(budget.PDF, func() (err error) {
-		file, err = s.cfg.Printer.Receipts(all, r.FormValue("number"), buyer, r.Language(), order)
+		file, err = s.cfg.Printer.Receipts(all, r.FormValue("number"), buyer, r.Language())
 		return err
 	}); err != nil {
 		return err
