@@ -132,7 +132,8 @@ func (g goTexts) visit(n ast.Node) bool {
 		return false
 	case *ast.CompositeLit:
 		isHeadings := strings.Contains(g.file, "/input/") && n.Type != nil && strings.HasSuffix(source(n.Type), "]string")
-		return !isHeadings && (n.Type == nil || source(n.Type) != "Row") // a row of the API's table is for the command line
+		isCommandHelp := strings.Contains(g.file, "/organizer/") && n.Type != nil && source(n.Type) == "Row"
+		return !isHeadings && !isCommandHelp
 	case *ast.KeyValueExpr:
 		ast.Inspect(n.Value, g.visit)
 		return false
