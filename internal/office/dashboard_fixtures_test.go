@@ -70,7 +70,9 @@ wolves-2041-11-02-1930|2041-11-02 19:30|Owls|Derby|[7000 2800]`)
 
 	// The first date has the show's name, and still gives a copy its class.
 	b.post(wolves+"/edit/copy", "name", "play-off", "starts", "2042-03-01T19:30").want(200, "This is the copy")
-	b.get("/dashboard/events/play-off/sell").want(200, "€60.00")
+	if copied := b.named("play-off-2042-03-01-1930").Spec; copied.Details.PriceClass != "Derby" || copied.NormalPrices()[0] != 6000 {
+		t.Errorf("the copy has the class %q and the price %d, want Derby and 6000", copied.Details.PriceClass, copied.NormalPrices()[0])
+	}
 }
 
 func TestTheEditorOfDatesKeepsTheShowsSeason(t *testing.T) {

@@ -36,7 +36,8 @@ func (r *Receipts) readPaymentLink(ctx context.Context, n ordersummary.Notificat
 func aboutPaymentLink(data *messageData, reason holdfast.NotificationReason, name string, tr *locale.Locale) (Message, error) {
 	v := newMessageView(data, name, tr)
 	v.Footnote = tr.Text("You are receiving this email because this address was given to the box office.")
-	if data.paymentLink.IsWish {
+	isWish := data.paymentLink != nil && data.paymentLink.IsWish
+	if isWish {
 		v.Footnote = tr.Text("You are receiving this email because you wished for a better place.")
 	}
 	amount := tr.Money(data.amount)
@@ -47,7 +48,7 @@ func aboutPaymentLink(data *messageData, reason holdfast.NotificationReason, nam
 	request := locale.Message("The box office has made this reservation for you. To get your tickets, please pay {amount} by {time}.")
 	if data.Spec.Vouchers.Enabled {
 		request = locale.Message("To get your vouchers, please pay {amount} by {time}.")
-	} else if data.paymentLink.IsWish {
+	} else if isWish {
 		request = locale.Message("Your wish for a better place was drawn. To take these seats, please pay the difference of {amount} by {time}.")
 	}
 	v.Paragraphs = []string{tr.Text(request, "amount", amount, "time", eventinfo.Deadline(data.offerEnds, data.Spec, tr))}
