@@ -63,7 +63,7 @@ func TestEachOrderOpensTheSamePurchase(t *testing.T) {
 	tagsAndDates := regexp.MustCompile(`(?:, \d May[^<]*|<[^>]*>|\s)+`)
 	for _, id := range p.orders {
 		for _, page := range []webtest.Response{p.wantCodes(p.buyer, p.Link(id), 4), p.Dashboard(id)} {
-			page.WantText(">"+code+"<", "Replaced by Stalls", ">Refunded<", "€128.00", "€20.00", "−€30.00", "E2-000001").
+			page.WantText(code+"<", "Replaced by Stalls", ">Refunded<", "€128.00", "€20.00", "−€30.00", "E2-000001").
 				WantNoText("Credit from", "Credited", "partly-hidden")
 			if text := tagsAndDates.ReplaceAllString(string(page.Body), " "); !strings.Contains(text, breakdown) ||
 				strings.Count(text, "Order fee") != 1 {

@@ -177,7 +177,25 @@ type browser struct {
 func (s *site) stranger() *browser {
 	b := &browser{site: s, http: webtest.NewClient(s, nil)}
 	b.http.Timeout = time.Minute
+	b.http.Transport = patientTransport{b.http.Transport}
 	return b
+}
+
+// patientTransport asks for a page of the dashboard again if it has passed the rate limit of staff. Tests click faster than people.
+type patientTransport struct{ http.RoundTripper }
+
+func (p patientTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	response, err := p.RoundTripper.RoundTrip(r)
+	if err != nil || response.StatusCode != http.StatusTooManyRequests || !strings.HasPrefix(r.URL.Path, "/dashboard/events/") {
+		return response, err
+	}
+	response.Body.Close()
+	time.Sleep(time.Second)
+	again := r.Clone(r.Context())
+	if r.GetBody != nil {
+		again.Body, _ = r.GetBody() // it reads from memory
+	}
+	return p.RoundTripper.RoundTrip(again)
 }
 
 // as returns a browser signed in as ROLE@example.org, a user of acme.

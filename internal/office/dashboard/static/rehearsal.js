@@ -1,7 +1,10 @@
 // Keeps the progress of a running rehearsal up to date, and loads the page again when the rehearsal has ended.
 const intervalMs = 2000;
 
-/** @param {ParentNode} page */
+/**
+ * @param {ParentNode} page
+ * @returns {string} the name of the current stage
+ */
 const stageOf = (page) => page.querySelector("#progress [aria-current]")?.textContent ?? "";
 
 async function refresh() {
