@@ -22,6 +22,9 @@ linters:
       # These linters report only new files: .ci/lint puts their paths in place of the pattern.
       - linters: [errcheck, ineffassign, staticcheck, unused]
         path-except: .*
+      # The keys of existing backups are X25519 keys, and must keep working.
+      - linters: [staticcheck]
+        text: 'SA1019: filippo\.io/age\.\w+X25519'
 
   settings:
     forbidigo:

@@ -96,7 +96,10 @@ func (b transferBuyer) sendReminder() {
 		}
 	}
 	webtest.Until(b.T, "the reminder is sent", func() bool {
-		for range c.Effects(b.T.Context(), b.Cluster.Event.Shard) {
+		for _, err := range c.Effects(b.T.Context(), b.Cluster.Event.Shard) {
+			if err != nil {
+				b.T.Fatal(err)
+			}
 			return false
 		}
 		return true

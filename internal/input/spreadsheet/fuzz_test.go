@@ -78,7 +78,10 @@ func FuzzSavedText(f *testing.F) {
 		if err != nil {
 			t.Fatalf("%q: %v", file.String(), err)
 		}
-		for row := range table.Rows() {
+		for row, err := range table.Rows() {
+			if err != nil {
+				t.Fatalf("%q: %v", file.String(), err)
+			}
 			got = append(got, row.Cell(table.Column("code")), row.Cell(table.Column("price")))
 		}
 		if want := []string{trim(unescape(trim(code))), trim(unescape(trim(price)))}; !slices.Equal(got, want) {

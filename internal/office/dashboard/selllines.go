@@ -166,14 +166,14 @@ func (req *request) TicketCount(h holdfast.Hold) string {
 // SoldSeats says in one line what an order of the request's event has.
 func (req *request) SoldSeats(o orderView) string {
 	var parts []string
-	for _, item := range req.LineItems(holdfast.Hold{Tickets: o.Order.Tickets}) {
+	for _, item := range req.LineItems(holdfast.Hold{Tickets: o.Tickets}) {
 		text := fmt.Sprint(len(item.Tickets), " × ", item.Section)
 		if item.HasSeats {
 			text += " (" + req.SeatsOf(item) + ")"
 		}
 		parts = append(parts, text)
 	}
-	for _, x := range req.AddOns(holdfast.Hold{Tickets: o.Order.Tickets}) {
+	for _, x := range req.AddOns(holdfast.Hold{Tickets: o.Tickets}) {
 		if x.Count > 0 {
 			parts = append(parts, fmt.Sprint(x.Count, " × ", x.Name))
 		}

@@ -304,7 +304,7 @@ func TestAnInterruptedImportIsFinishedOnce(t *testing.T) {
 		}
 		<-answer.Arrived()
 		cancel()
-		<-ended
+		<-ended //nolint:errcheck // it may have failed or not
 		answer.Resume()
 		do(s.shop, organizer.ImportBankStatement, camt(s.day(0), 0))
 		s.books(order, "[2500 0 500 0]")

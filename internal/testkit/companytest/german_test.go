@@ -97,7 +97,7 @@ func (w *walker) readInGerman(p *page) {
 	request.Header.Set("Accept-Language", "de")
 	response, err := w.browser.Do(request)
 	w.site.must(err)
-	defer response.Body.Close()
+	defer func() { _ = response.Body.Close() }()
 	body, err := io.ReadAll(response.Body)
 	w.site.must(err)
 	missingvalue.CheckResponse(w.T, response, body)
