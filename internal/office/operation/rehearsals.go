@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"io"
 	mathrand "math/rand/v2"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
@@ -99,7 +100,7 @@ func (c *Call) rehearsalWarning() string {
 	for _, r := range all {
 		if r.Report != nil {
 			day := timezone.In(r.StartedAt.UnixMilli(), spec.TimeZone.Name).Format("2 January 2006")
-			return "rehearsed on " + day + ". " + r.Summary
+			return "rehearsed on " + day + ". " + strings.TrimSuffix(r.Summary, ".")
 		}
 	}
 	if err != nil || !spec.Queue.Enabled {

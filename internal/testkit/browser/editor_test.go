@@ -247,7 +247,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	sam.press("main form button", "Request a new code")
 	sam.fill("code", o.signInCode())
 	sam.click("main form button")
-	sam.untilText("the colleague sees the show", "main", "3 dates")
+	sam.untilText("the colleague sees the show", "main", "3 upcoming dates")
 
 	buyer := visit(t, site, phone)
 	buyer.openUntil(shop, "the logo and all dates", showsLogo+` && document.querySelectorAll('.tour a').length === 3`)

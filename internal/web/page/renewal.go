@@ -15,6 +15,7 @@ type RenewalView struct {
 	IsOver     bool
 	Open       []RightSeat // those that can be chosen
 	Others     []RightSeat
+	HasBox     bool // some of Open are in a box
 	HasBasket  bool // this browser is in the checkout
 	// AsksToDecline says that Open has the seats that the holder has chosen to give up, which they must confirm.
 	AsksToDecline bool

@@ -88,6 +88,8 @@ func renewalView(p *server.PageRequest, own ownRights) page.RenewalView {
 			State: right.State.String()}
 		if right.CanBeAnswered() && !v.IsOver {
 			v.Open = append(v.Open, seat)
+			at, _ := event.Layout.SeatLocation(right.Seat)
+			v.HasBox = v.HasBox || event.Spec.Sections[at.Section].Whole
 		} else {
 			v.Others = append(v.Others, seat)
 		}
