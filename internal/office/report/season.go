@@ -66,6 +66,7 @@ func SeasonLines(r *organizer.SeasonReport, l *locale.Locale) (headings []string
 		headings = append(headings, l.Translate(sheet.Heading(column)))
 	}
 	const texts = 3 // columns before the figures
+
 	for cells := range table.Rows { //nolint:errcheck // the rows are in memory
 		var row []string
 		for _, cell := range cells[:texts] {
