@@ -192,6 +192,9 @@ func (t *table) rowsWith(group int, signatures []signature) (rows uint64) {
 		all := ^uint64(0)
 		for _, column := range s {
 			all &= t.bits[column][group]
+			if all == 0 { // after three or four columns, in most groups
+				break
+			}
 		}
 		rows |= all
 	}
