@@ -62,12 +62,15 @@ func BenchmarkStadium(b *testing.B) {
 		Signer: func(ctx context.Context) (*ticketcode.Signer, error) { return secrets.TicketSigner(ctx, s.client) }})
 	defer service.Close()
 	staff := service.AsOperator("acme")
+	must(struct{}{}, admin.Of(s.client).PutOrganization(ctx, holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{Seats: 2_000_000}}))
 	other := s.cluster.LoadEvent(eventspec.Spec{Name: "other", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
 		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 500_000}}})
 	for _, year := range []int{2026, 2027} {
 		must(organizer.CreateEvent.Call(ctx, staff, organizer.EventFile{File: stadiumFile(year)}))
 	}
-	must(organizer.PublishEvent.Call(ctx, staff, organizer.EventAction{Event: "season-2027"}))
+	for _, show := range []string{"club-2026", "club-2027"} {
+		must(organizer.PublishEvent.Call(ctx, staff, organizer.EventAction{Event: show}))
+	}
 	sold := must(s.client.Event(ctx, client.Named("season-2026"))).EventRef
 	must(struct{}{}, conn.Of(s.client).Send(ctx, sold, &command.SetSale{State: holdfast.SaleOpen}))
 
@@ -140,7 +143,8 @@ func (s *season) holdMeanwhile(b *testing.B, event holdfast.EventRef) (stop func
 func (s *season) dropEmails(b *testing.B, event holdfast.EventRef) {
 	var acks []command.Command
 	for effect, err := range s.client.Effects(b.Context(), event) {
-		acks = append(acks, &command.AckEffect{Effect: must(effect, err).ID, Result: holdfast.EffectDone})
+		acks = append(acks, &command.AckEffect{Effect: must(effect, err).ID, Result: holdfast.EffectDone,
+			Amount: holdfast.Money{Currency: "eur"}})
 	}
 	for batch := range slices.Chunk(acks, 100) {
 		must(conn.Of(s.client).SubmitBatch(b.Context(), event, batch, nil))
