@@ -121,7 +121,8 @@ func (a *agent) joinWaitlist(ctx context.Context) error {
 // hold asks for the best seats. If it gets none, the agent joins the waitlist, as the page suggests.
 func (a *agent) hold(ctx context.Context, count int) (visitor.Hold, error) {
 	hold, err := a.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{Wish: &visitor.Wish{Count: count, AllowSplit: true}})
-	if code := codeOf(err); code == holdfast.WishUnmet.String() || code == holdfast.NetworkAtLimit.String() {
+	code := codeOf(err)
+	if a.sale.hasWaitlist() && (code == holdfast.WishUnmet.String() || code == holdfast.NetworkAtLimit.String()) {
 		_ = a.joinWaitlist(ctx) // the next refusal tries again
 	}
 	return hold, err

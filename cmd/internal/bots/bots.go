@@ -36,6 +36,11 @@ func (s *Sale) IsBallot() bool {
 	return !s.Spec.Queue.Enabled || len(s.Spec.Phases) > 0 && s.Spec.Phases[0].IsBallot()
 }
 
+// hasWaitlist reports whether the pages offer a waitlist, which a presale lacks.
+func (s *Sale) hasWaitlist() bool {
+	return len(s.Spec.Phases) == 0 || s.Spec.Phases[0].Audience == eventspec.ForEveryone
+}
+
 // scale returns how long something takes that takes d in life.
 func (s *Sale) scale(d time.Duration) time.Duration { return d / time.Duration(s.Speed) }
 
