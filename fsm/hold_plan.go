@@ -43,6 +43,7 @@ func (m *Machine) beginPlan(e *event, r gateRequest, hold holdSlot, requested ho
 		p.types = make([]holdfast.PriceTypeIndex, holdfast.UnitsPerOrderMax)
 		p.prices = make([]int64, holdfast.UnitsPerOrderMax)
 	}
+	clear(p.types) // no snapshot has the plan, so a command must not see what an earlier one left in it
 	p.gateRequest = r
 	p.hold = hold
 	p.requested = requested

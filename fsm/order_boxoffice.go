@@ -83,7 +83,6 @@ func (m *Machine) planStaffHold(e *event, c *command.StaffHold) holdfast.Outcome
 		return outcome
 	}
 	p.units = m.picker.Units
-	clear(p.types)
 	m.applyStaffTypes(e, c.Types, p.units[:e.units.TicketsAmong(p.units)], p.types)
 	outcome := m.checkPlan(e)
 	if outcome == holdfast.OK && c.Price.IsSet && !p.chooseEveryPrice(e, c.Price.AmountMinor) {

@@ -113,6 +113,14 @@ func TestCreditIsIssuedOnceAndCanBePaidOut(t *testing.T) {
 	equal(t, "cash", state.CashReport(theEvent, 0, s.m.state.wallMs+1)[0].NetMinor(), -1000)
 }
 
+func TestCreditTakesNoPriceTypeFromAnEarlierCommand(t *testing.T) {
+	s := newVoucherShop(t, 0)
+	s.paidVouchers(1)
+	s.m.plan.types[0] = 1 // as after the hold of a child's ticket for another event of the shard
+	s.compareWithRestored()
+	s.must(holdfast.OK, creditOf(1, 1230))
+}
+
 func TestCreditNeedsAVoucherShopWithRoom(t *testing.T) {
 	newCheckout(t).must(holdfast.VoucherNotAccepted, creditOf(1, 100))
 	s := newVoucherShop(t, 0)
