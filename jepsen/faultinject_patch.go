@@ -19,7 +19,15 @@ import (
 const bugsDir = "jepsen/bugs"
 
 // A bug is a mistake that a programmer could make, stored as a patch in bugsDir. The head of the patch describes it:
-// see "Planted bugs" in docs/internals/verification.md.
+//
+//	Bug: Holds expire one leader tick before their deadline.
+//	Invariant: I4
+//	Caught-by: test fsm TestHoldExpiresAndReturnsSeats
+//	Caught-by: sim --plan partitions
+//	Checks: replay linearizable order log final durable
+//
+// The lines Caught-by are tried in their order until one detects the bug. Each must first pass without the bug. Bugs
+// are patches so that no reader of the product meets one behind a build tag.
 type bug struct {
 	name      string     // the file's name without .patch
 	what      string     // what the patched product does

@@ -13,7 +13,7 @@
 //   - check: checks a history against package sequential, the reference model (internal/testkit/refmodel), the log and real time.
 //   - sim: simulation of whole clusters in virtual time, with the product's nodes and frontends.
 //
-// Run "go run ./jepsen" to list the commands. See docs/internals/verification.md.
+// Run "go run ./jepsen" to list the commands. See docs/internals/testing.md.
 package main
 
 import (

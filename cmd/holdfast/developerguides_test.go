@@ -82,7 +82,7 @@ func TestGoGuide(t *testing.T) {
 // webhooks. An order must reach both, and its webhook must have every field that the guide prints.
 func TestNotificationsGuide(t *testing.T) {
 	blocks := guideBlocks(t, "developers/notifications.md", "yaml", "json")
-	blocks["yaml"] = append(guideBlocks(t, "operating/email.md", "yaml", "")["yaml"], blocks["yaml"]...) // the rest: TestThroughPostfix
+	blocks["yaml"] = append(guideBlocks(t, "operating/providers.md", "yaml", "")["yaml"], blocks["yaml"]...) // the rest: TestThroughPostfix
 	if len(blocks["yaml"]) != 2 || len(blocks["json"]) != 1 {
 		t.Fatalf("got the blocks %q, want two files and a webhook's body", blocks)
 	}

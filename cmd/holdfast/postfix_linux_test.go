@@ -121,7 +121,7 @@ func TestThroughPostfix(t *testing.T) {
 	host, port, err := net.SplitHostPort(address)
 	must(t, err)
 	s := newShopWithEmailServer(t, holders+2, fmt.Sprintf("host: %s\nport: %s\nreturn_path: bounces@example.org", host, port))
-	guide, err := os.ReadFile("../../docs/operating/email.md")
+	guide, err := os.ReadFile("../../docs/operating/providers.md")
 	must(t, err)
 	aliases := string(regexp.MustCompile(`(?m)^bounces: .*\n`).Find(guide))
 	aliases = strings.Replace(aliases, "https://tickets.example.org", s.Addresses[0], 1)

@@ -215,6 +215,6 @@ func TestOrganizerGuides(t *testing.T) {
 		"Ballot: upcoming; entries: 0", "3d", "North", "1040", "ballot with entries until Mon 2031-02-17 10:00")
 	mustContain(t, r.run("holdfast order list hamlet --state refunded"), order)
 
-	// TestMembersGuideOnSeparateMachines runs the blocks about shards. The last block is a benchmark, which takes minutes.
+	// TestMembersGuideOnSeparateMachines runs the blocks about shards. The second block is a load test, which takes minutes.
 	r.run("holdfast event example >event.yaml\n" + guideBlocks(t, "operating/scaling.md", "")[""][0])
 }

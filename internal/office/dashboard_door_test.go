@@ -104,7 +104,10 @@ func TestOnlyTheScannerMayUseTheCamera(t *testing.T) {
 	b.get(gala+"/scanner").lacks("example.org", b.csrf)
 }
 
-// The barcode reader is unchanged from its package: see docs/internals/pages.md.
+// The barcode reader is zxing-wasm, which needed the fewest pixels of five readers, and reads two codes side by side. Its
+// files are dist/iife/reader/index.js and dist/reader/zxing_reader.wasm of the npm package, unchanged. To update them,
+// run "npm pack zxing-wasm@VERSION", compress both with "gzip -9n", and replace the version in their names, camera.js,
+// worker.js, zxing-licences.txt and this test.
 func TestBarcodeReaderIsPinned(t *testing.T) {
 	b := newSite(t).stranger()
 	for name, want := range map[string]string{

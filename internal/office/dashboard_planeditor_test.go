@@ -337,7 +337,12 @@ func TestAStadiumIsSavedFromTheEditor(t *testing.T) {
 	}
 }
 
-// The canvas library is unchanged from its package: see docs/internals/pages.md.
+// The canvas library is unchanged from its package. In dashboard/static, this gives the same bytes again:
+//
+//	npm pack konva@10.14.0
+//	tar -xzOf konva-10.14.0.tgz package/konva.min.js | gzip -9n >konva-10.14.0.js.gz
+//
+// For another version, also edit planeditor.html, konva-licence.txt and this test.
 func TestCanvasLibraryIsPinned(t *testing.T) {
 	b := newSite(t).stranger()
 	response, err := b.http.Get(b.url + "/dashboard/static/konva-10.14.0.js")

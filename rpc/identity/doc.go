@@ -8,4 +8,8 @@
 // An Identity holds the certificate of this program. It reads its files again when they change. New connections use the
 // new files at once. Open connections are closed when their peer's certificate has been revoked, its member has been
 // removed, or its CA is no longer trusted.
+//
+// Certificates name roles instead of hosts, because addresses change and a shared secret has no roles. The files are
+// polled, because notifications miss some ways of replacing a file. Online revocation would make nodes depend on a
+// third party.
 package identity

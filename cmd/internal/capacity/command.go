@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// defaultCostsJSON holds the default Costs as JSON. docs/operating/scaling.md says how they were measured.
+// defaultCostsJSON holds the default Costs as JSON. They are the output of "bench minute" and "bench serve".
 //
 //go:embed measured.json
 var defaultCostsJSON []byte

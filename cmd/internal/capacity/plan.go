@@ -1,5 +1,5 @@
 // Package capacity computes what a sale needs: nodes, frontends, CDN traffic and the payment provider's rate limit.
-// docs/operating/scaling.md explains the formulas.
+// It assumes that throughput grows in proportion to cores and frontends. New has the formulas.
 package capacity
 
 import (

@@ -26,7 +26,7 @@ frontend:
   trustedProxies: [10.0.0.0/8] # the pods of the ingress controller
   payments: none # or stripe
   publishableKey: ""
-  # The email server, such as {host: mail.example.org, from: tickets@example.org, username: tickets}: see docs/operating/email.md.
+  # The email server, such as {host: mail.example.org, from: tickets@example.org, username: tickets}: see docs/operating/providers.md.
   # Its password is the file smtp-password of the frontends' secret.
   smtp: {}
   connections: 0 # connection limit per frontend; 0: 20,000, or as many as its limits allow

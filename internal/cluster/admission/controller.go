@@ -31,7 +31,7 @@ type Inputs struct {
 	BatchWait time.Duration
 }
 
-// Tuning constants. docs/concepts/admission.md gives their reasons.
+// Tuning constants.
 const (
 	// HoldGoal is the 90th-percentile latency of holds at the frontends at which the rate of admission stops rising.
 	HoldGoal = 60 * time.Millisecond

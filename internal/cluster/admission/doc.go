@@ -12,6 +12,10 @@
 // Start with Controller.Step. Reports collects the latencies that the frontends measure. docs/concepts/admission.md explains the
 // algorithm and shows simulations.
 //
+// A visitor counts towards the throughput in parts: on arrival, with the hold, and at the end of the session. So the rate
+// cannot run ahead of what the servers have shown, whether buyers take two seconds or two minutes. The frontends' CPU
+// limits the gain too, because a frontend cannot time how long a request waited before it was read.
+//
 // The controller reads no clock and uses no randomness, so that its tests can run it in virtual time. Unlike
 // the state machine, it may use floating point: only the shard's leader runs it, and only the resulting integers go
 // into the log.

@@ -2,7 +2,7 @@
 //
 // Texts are written in English in the code and templates. Each other language has a catalogue of translations in
 // gettext's PO format, which tools such as Poedit or Weblate can edit. A missing translation falls back to English, and
-// fails TestCatalogues. docs/internals/pages.md describes how to write texts and how to add a language.
+// fails TestCatalogues. docs/internals/extending.md describes how to write texts and how to add a language.
 package locale
 
 import (

@@ -1,7 +1,14 @@
 package mail
 
-// This file plays an email server that gives random answers, and compares the Pacer with a model of the table in
-// docs/operating/email.md. The model has its own numbers. It does not know the learnt rate, only when there may be one.
+// This file plays an email server that gives random answers, and compares the Pacer with a model of these rules:
+//
+//   - 421 to the connection, 4xx to the sender and 454 to the message are a rate limit. After 90 s without an accepted
+//     email, it counts as an outage.
+//   - A server that is unreachable, or refuses the password or the sender, is down, and is tried every 2 s.
+//   - After three recipients in a row are refused for now, offers and bulk slow down, unless the status blames their
+//     mailboxes.
+//
+// The model has its own numbers. It does not know the learnt rate, only when there may be one.
 
 import (
 	"cmp"

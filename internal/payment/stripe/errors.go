@@ -99,7 +99,7 @@ func cause(ctx context.Context, err error) error {
 	return urlErr.Err
 }
 
-// kindOf maps Stripe's errors to payment.ErrorKind. docs/operating/providers.md documents the same mapping.
+// kindOf maps Stripe's errors to payment.ErrorKind. docs/operating/providers.md says what each kind means.
 func kindOf(e *api.Error) payment.ErrorKind {
 	if kind := kindOfCode[e.Code]; kind != 0 {
 		return kind

@@ -28,14 +28,14 @@ func TestEveryFaultHasANameOfItsOwnAndSaysWhatItDoes(t *testing.T) {
 }
 
 func TestTheManualHasEveryFault(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/internals/verification.md")
+	page, err := os.ReadFile("../../../docs/internals/testing.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	words := strings.FieldsFunc(string(page), func(r rune) bool { return strings.ContainsRune(" `\n|,.;:()", r) })
 	for _, name := range names(All()) {
 		if !slices.Contains(words, name) {
-			t.Errorf("docs/internals/verification.md does not describe %s", name)
+			t.Errorf("docs/internals/testing.md does not describe %s", name)
 		}
 	}
 }

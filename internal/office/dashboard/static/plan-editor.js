@@ -1,4 +1,4 @@
-// Starts the seating plan editor. docs/internals/pages.md says which script does what.
+// Starts the seating plan editor. Each script plan-….js begins with its task.
 import { startArranging } from "./plan-arrange.js";
 import { startBackdrop } from "./plan-backdrop.js";
 import { startCanvas } from "./plan-canvas.js";
