@@ -11,7 +11,7 @@ import (
 
 // This file maintains the table of payments. For events that take payments through a provider, it has one record for
 // each attempt to pay. It also records unmatched payments: money reported by the provider that belongs to no order.
-// docs/concepts/payments.md describes the state transitions.
+// docs/concepts/payments.md describes the protocol, and testdata/payment-transitions.md has every transition.
 
 // ref returns the payment's ID at the provider. It is empty until that ID is known.
 func (p *paymentRecord) ref() []byte { return p.Ref[:p.RefBytes] }

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// situation is a test shard set up to check one row of the state transition tables in docs/concepts/payments.md and
+// situation is a test shard set up to check one row of the state transition tables in testdata/payment-transitions.md and
 // docs/reference/actions.md.
 type situation struct {
 	*shard
@@ -18,9 +18,9 @@ type situation struct {
 	attempt holdfast.Attempt
 }
 
-// TestPaymentTransitionsMatchTheDocumentation reads the table of transitions in docs/concepts/payments.md and executes each row.
+// TestPaymentTransitionsMatchTheDocumentation reads the table of transitions in testdata/payment-transitions.md and executes each row.
 func TestPaymentTransitionsMatchTheDocumentation(t *testing.T) {
-	page, err := os.ReadFile("../docs/concepts/payments.md")
+	page, err := os.ReadFile("testdata/payment-transitions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +51,7 @@ func TestPaymentTransitionsMatchTheDocumentation(t *testing.T) {
 }
 
 // describe returns the payment's state, the state of its hold or order, and its pending effect. It uses the same
-// wording as the table in docs/concepts/payments.md, so that they can be compared.
+// wording as the table in testdata/payment-transitions.md, so that they can be compared.
 func (x *situation) describe() (payment, stands, owed string) {
 	payment = "none"
 	stands = "gone"
@@ -78,7 +78,7 @@ func (x *situation) describe() (payment, stands, owed string) {
 }
 
 // newSituation creates a shard with one payment and its hold or order. The arguments are the states of the payment and
-// of the hold or order, as named in docs/concepts/payments.md.
+// of the hold or order, as named in testdata/payment-transitions.md.
 func newSituation(t *testing.T, payment, stands string) *situation {
 	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 2000, PayWindowMs: 2000, CoolDownMs: 1}
@@ -135,7 +135,7 @@ func newSituation(t *testing.T, payment, stands string) *situation {
 	return x
 }
 
-// applyAction performs an action from the "what happens" column in docs/concepts/payments.md. It ignores refusals, because the
+// applyAction performs an action from the "what happens" column in testdata/payment-transitions.md. It ignores refusals, because the
 // caller checks the resulting state.
 func (x *situation) applyAction(what string) {
 	ref := "pi_" + string('0'+rune(x.attempt))

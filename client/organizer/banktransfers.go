@@ -2,7 +2,7 @@ package organizer
 
 import "github.com/holdfast-db/holdfast/fsm/holdfast"
 
-// This file has the bank transfers that buyers have chosen at the checkout: see docs/organizers/payments.md. CancelPaymentLink
+// This file has the bank transfers that buyers have chosen at the checkout: see docs/organizers/bank-transfer.md. CancelPaymentLink
 // cancels one.
 
 // ListBankTransfers lists the newest 200 open transfers, or finds one by its reference, also after it has ended.

@@ -187,7 +187,7 @@ func TestOrganizerGuides(t *testing.T) {
 	// The snippet must be the one that the dashboard shows. The browser's tests put its script on another site.
 	r.run("echo 'embed: [https://www.example.org]' >>hamlet.yaml; holdfast event apply -f hamlet.yaml")
 	website := html.UnescapeString(owner.open(http.StatusOK, r.shop+"/dashboard/events/hamlet/edit/website"))
-	for _, block := range guideBlocks(t, "organizers/embedding.md", "html")["html"] {
+	for _, block := range guideBlocks(t, "organizers/organizer.md", "html")["html"] {
 		snippet := strings.TrimSpace(strings.ReplaceAll(block, "https://tickets.example.org", r.shop))
 		mustContain(t, website, snippet)
 		mustContain(t, owner.open(http.StatusOK, find(t, `src="(.*?)"`, snippet)), "iframe")

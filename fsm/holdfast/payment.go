@@ -123,7 +123,7 @@ var orderStateNames = []string{"", "capturing", "paid", "unpaid", "refunded", "c
 
 func (s OrderState) String() string { return enumName(orderStateNames, "order_state_", uint8(s)) }
 
-// PaymentState is the state of one payment attempt. docs/concepts/payments.md has the table of transitions.
+// PaymentState is the state of one payment attempt. fsm/testdata/payment-transitions.md has the transitions.
 type PaymentState uint8
 
 // The states of a payment. The numbers are stored in snapshots and sent on the wire.

@@ -16,7 +16,7 @@ func eventReport(name string) func(*cli.App) *command {
 		c, in := fromRow(a, organizer.GetReport)
 		c.Short = kind.Summary
 		c.Long = longHelp(c.Short, `The report shows one consistent state. -o is table, csv, xlsx, or json with one object per line.
-docs/organizers/reports.md explains the columns.`)
+docs/organizers/accounting.md explains the columns.`)
 		c.Example = indent("holdfast report " + name + " hamlet -o xlsx > " + name + ".xlsx")
 		allDates := c.Flags().Bool("all-dates", false, "report on all dates of the event's show")
 		return c.before(func() error {

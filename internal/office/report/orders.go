@@ -191,7 +191,7 @@ func rowsOf(e *view.Event, orders iter.Seq2[Order, error], rows func(*Order) [][
 }
 
 // TicketTable has one row for each ticket and each add-on, such as parking. Money that belongs to no ticket has rows of
-// its own, so that each column of amounts has the same sum as in OrderTable. docs/organizers/reports.md explains the columns.
+// its own, so that each column of amounts has the same sum as in OrderTable. docs/organizers/accounting.md explains the columns.
 func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	ticketColumns := []string{"ticket", "kind", "state", "section", "row", "seat", "tier", "price_type"}
 	var dayColumns []string
@@ -295,7 +295,7 @@ func (o *Order) appendAnswers(row []any, e *view.Event, tickets ...holdfast.Tick
 	return row
 }
 
-// OrderTable has one row for each order. docs/organizers/reports.md explains the columns.
+// OrderTable has one row for each order. docs/organizers/accounting.md explains the columns.
 func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	columns := slices.Concat(buyerColumns, []string{"state", "tickets", "seats", "tiers"}, amountColumns,
 		[]string{"paid", "credit", "invoice_due", "exchanged", "refunded", "refund_pending", "refund_due", "refund_failed",

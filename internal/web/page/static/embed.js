@@ -1,4 +1,4 @@
-// Puts an event's shop on another site, in a frame that sizes itself: see docs/organizers/embedding.md. Unlike the other
+// Puts an event's shop on another site, in a frame that sizes itself: see docs/organizers/organizer.md. Unlike the other
 // scripts, it has a fixed address.
 (() => {
   const script = document.currentScript, shop = new URL(script.src).origin, { event, lang, title } = script.dataset;
