@@ -9,6 +9,7 @@
 //
 // "bench ballot" (ballot.go) measures how long a draw takes, and what its entries cost.
 //
+// "bench features" (features.go) times every feature at two sizes.
 // "bench year" (year.go) measures what the same answers cost at companies of different sizes.
 //
 // BenchmarkSnapshots, for developers, measures how snapshots delay holds, and how long restarts take.
@@ -46,7 +47,8 @@ func Command(out *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
 	c.AddCommand(claimsCommand(out), checkoutCommand(out), doorCommand(out), demo.MinuteCommand(out),
 		demo.ServeCommand(out), demo.BareServerCommand(),
-		ballotCommand(out), botsCommand(out), yearCommand(out), worstCommand(out), plainRaftMemberCommand())
+		ballotCommand(out), botsCommand(out), yearCommand(out), featuresCommand(out), worstCommand(out),
+		plainRaftMemberCommand())
 	return c
 }
 

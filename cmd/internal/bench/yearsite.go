@@ -78,7 +78,7 @@ func (s *yearSite) openShop(ctx context.Context, flags ...string) (err error) {
 	s.shop, err = s.cluster.StartShop(localcluster.ShopConfig{
 		Sandbox: sandbox.Config{Account: localcluster.ShopAccount, ReadsPerSecond: limit, WritesPerSecond: limit,
 			TotalPerSecond: limit},
-		Flags: append(flags, "--drain-delay", "0s"),
+		Flags: append(flags, "--drain-delay", "0s", "--drand-relays", ""),
 	})
 	if err != nil {
 		return err

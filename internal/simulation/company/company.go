@@ -44,6 +44,8 @@ type Size struct {
 	Coming int // how many of the events beyond EventsMin are still to come; the others are over
 	Orders int // of each event beyond EventsMin, up to OrdersMax; default: OrdersDefault
 	Seed   uint64
+	// ArenaSeats adds Company.Arena, which Events does not count. It is 0, or ArenaSeatsMin to ArenaSeatsMax.
+	ArenaSeats int
 }
 
 // Config says where a company is made. Size, Frontend, Identity, Sandbox and the last two may be zero.
@@ -88,6 +90,8 @@ type Company struct {
 	SoldOut    *Event
 	Draft      *Event
 
+	Arena *Arena // nil without Size.ArenaSeats
+
 	// Regulars have bought tickets for the ten events, and for no other. No other buyer has a similar name.
 	Regulars []person.Person
 	// QuietMonth is the first day of a month of the past year in which nothing was sold or refunded.
@@ -109,6 +113,7 @@ type Order struct {
 	Fate  Fate
 
 	tickets int
+	section string // of its seats; empty for standing tickets
 	amount  holdfast.Money
 	payment string
 	number  int // among its event's orders, from 0
@@ -164,6 +169,9 @@ func Build(ctx context.Context, cfg Config) (*Company, error) {
 	b.planOrganizations()
 	b.planTenEvents()
 	b.planFurtherEvents()
+	if b.ArenaSeats > 0 {
+		b.planArena()
+	}
 	if err := b.play(ctx); err != nil {
 		return nil, fmt.Errorf("make the company, at %s: %w", b.agenda.now().Format(time.DateTime), err)
 	}
@@ -182,6 +190,8 @@ func (s Size) check() error {
 		return invalid("coming", 0, s.Events-EventsMin)
 	case s.Orders < 1 || s.Orders > OrdersMax:
 		return invalid("orders", 1, OrdersMax)
+	case s.ArenaSeats != 0 && (s.ArenaSeats < ArenaSeatsMin || s.ArenaSeats > ArenaSeatsMax):
+		return invalid("arena_seats", ArenaSeatsMin, ArenaSeatsMax)
 	}
 	return nil
 }

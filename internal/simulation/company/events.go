@@ -32,7 +32,9 @@ type show struct {
 	dates        []*Event
 	random       *rand.Rand
 	file         organizer.EventFile
-	seated       int // how many orders of each date may get seats; further ones get standing tickets
+	seated       int    // how many orders of each date may get seats; further ones get standing tickets
+	section      string // that has those seats
+	onlySeats    bool   // otherwise some of those orders get standing tickets too
 	// overrides has what a date's entry in the file says besides its name and times.
 	overrides map[*Event]string
 }
@@ -41,7 +43,7 @@ type show struct {
 // Without a title it makes one up.
 func (b *builder) newShow(o *Organization, title string, starts ...time.Time) *show {
 	number := len(b.Company.Events)
-	s := &show{organization: o, title: title, name: slug(title), seated: OrdersDefault}
+	s := &show{organization: o, title: title, name: slug(title), seated: OrdersDefault, section: "Stalls"}
 	s.random = rand.New(rand.NewPCG(b.Seed, uint64(number)))
 	if title == "" {
 		s.title = randomTitle(s.random, o.Name)

@@ -96,7 +96,9 @@ func (b *builder) planSales(s *show, e *Event, orders []*Order, days ...int) {
 	for i, o := range orders {
 		o.number = i
 		day := days[i*len(days)/len(orders)]
-		seated := i < s.seated && (o.Fate != Paid || i%3 != 2)
+		if i < s.seated && (o.Fate != Paid || i%3 != 2 || s.onlySeats) {
+			o.section = s.section
+		}
 		about := func(step func(context.Context) error) task {
 			return func(ctx context.Context) error {
 				if err := step(ctx); err != nil {
@@ -109,14 +111,14 @@ func (b *builder) planSales(s *show, e *Event, orders []*Order, days ...int) {
 		if boxOfficeMethods[o.Fate] != "" {
 			sell = b.sellAtBoxOffice
 		}
-		b.plan(b.officeHour(day), s, about(func(ctx context.Context) error { return sell(ctx, e, o, seated) }))
+		b.plan(b.officeHour(day), s, about(func(ctx context.Context) error { return sell(ctx, e, o) }))
 		if o.Fate != Paid {
 			b.plan(b.officeHour(day+1), s, about(func(ctx context.Context) error { return b.meetFate(ctx, s, e, o) }))
 		}
 	}
 }
 
-func (b *builder) sellAtBoxOffice(ctx context.Context, e *Event, o *Order, seated bool) error {
+func (b *builder) sellAtBoxOffice(ctx context.Context, e *Event, o *Order) error {
 	request := organizer.SellRequest{
 		EventAction:   organizer.EventAction{Event: e.Name},
 		Selection:     organizer.Selection{General: o.tickets},
@@ -125,8 +127,8 @@ func (b *builder) sellAtBoxOffice(ctx context.Context, e *Event, o *Order, seate
 		Email:         o.Buyer.Email.String(),
 		SkipQuestions: true,
 	}
-	if seated {
-		request.Selection = organizer.Selection{Best: o.tickets, Section: "Stalls", AllowApart: true}
+	if o.section != "" {
+		request.Selection = organizer.Selection{Best: o.tickets, Section: o.section, AllowApart: true}
 	}
 	sold, err := organizer.Sell.Call(ctx, b.as(e.Organization, holdfast.RoleBoxOffice), request)
 	if err != nil {
@@ -137,11 +139,11 @@ func (b *builder) sellAtBoxOffice(ctx context.Context, e *Event, o *Order, seate
 }
 
 // sellOnline sends the commands of a frontend's checkout.
-func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated bool) error {
+func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order) error {
 	wanted := client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerOf(o.Buyer.Email.String()),
 		Selections: []client.Selection{client.General{Count: o.tickets}}}
-	if seated {
-		wanted.Selections[0] = client.Best{Count: o.tickets, Section: "Stalls", AllowSplit: true}
+	if o.section != "" {
+		wanted.Selections[0] = client.Best{Count: o.tickets, Section: o.section, AllowSplit: true}
 	}
 	if o.Fate == WithAddOns || o.Fate == Exchanged {
 		wanted.Selections = append(wanted.Selections,

@@ -253,6 +253,18 @@ func (v *Visitor) Order(ctx context.Context, id string) (Order, error) {
 	return o, v.call(ctx, http.MethodGet, "/api/v1/orders/"+url.PathEscape(id), "", nil, &o)
 }
 
+// Transfer offers a ticket of an order to a friend. Tickets are numbered from 1.
+func (v *Visitor) Transfer(ctx context.Context, order string, ticket int, email string) error {
+	path := fmt.Sprintf("/api/v1/orders/%s/tickets/%d/transfer", url.PathEscape(order), ticket)
+	return v.call(ctx, http.MethodPost, path, NewKey(), fields{"email": email}, nil)
+}
+
+// Return offers a ticket of an order for resale.
+func (v *Visitor) Return(ctx context.Context, order string, ticket int) error {
+	path := fmt.Sprintf("/api/v1/orders/%s/tickets/%d/return", url.PathEscape(order), ticket)
+	return v.call(ctx, http.MethodPost, path, NewKey(), struct{}{}, nil)
+}
+
 // ChangeRequest asks to exchange tickets of an order, or to add add-ons.
 type ChangeRequest struct {
 	Tickets []int          `json:"tickets,omitempty"`
