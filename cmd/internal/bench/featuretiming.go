@@ -42,15 +42,15 @@ const (
 	commandCallsMax = 3
 )
 
-// sample is the cost of one call.
-type sample struct {
+// callSample is the cost of one call.
+type callSample struct {
 	site, caller time.Duration
 	bytes        int64
 }
 
 // timeFeature returns a row for each interface of a feature.
 func timeFeature(stages []*stage, x feature, f *featureFlags) (rows []featureRow, _ error) {
-	samples := make([][]sample, len(stages))
+	samples := make([][]callSample, len(stages))
 	last := stages[len(stages)-1]
 	began := last.cpuTime()
 	calls := f.calls
@@ -79,7 +79,7 @@ func timeFeature(stages []*stage, x feature, f *featureFlags) (rows []featureRow
 	return rows, last.profileFeature(x, f.profileDir)
 }
 
-func costOf(samples []sample, via string) featureCost {
+func costOf(samples []callSample, via string) featureCost {
 	var times []float64
 	for _, s := range samples {
 		cpu := s.site
@@ -95,12 +95,12 @@ func costOf(samples []sample, via string) featureCost {
 }
 
 // sample makes one call, and waits for the effects that it causes.
-func (s *stage) sample(x feature) (sample, error) {
+func (s *stage) sample(x feature) (callSample, error) {
 	s.err = nil
 	call := x.prepare(s)
 	s.awaitOutbox()
 	if s.err != nil {
-		return sample{}, fmt.Errorf("prepare: %w", s.err)
+		return callSample{}, fmt.Errorf("prepare: %w", s.err)
 	}
 
 	s.bytes.Store(0)
@@ -108,7 +108,7 @@ func (s *stage) sample(x feature) (sample, error) {
 	siteBefore := s.cpuTime()
 	ownBefore := localcluster.CPUTime(os.Getpid())
 	call()
-	one := sample{caller: localcluster.CPUTime(os.Getpid()) - ownBefore, site: s.cpuTime() - siteBefore}
+	one := callSample{caller: localcluster.CPUTime(os.Getpid()) - ownBefore, site: s.cpuTime() - siteBefore}
 	if s.commandCPU > 0 {
 		one.caller = s.commandCPU
 	}

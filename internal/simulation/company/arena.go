@@ -6,6 +6,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"strings"
+
+	"github.com/holdfast-db/holdfast/client/email"
 )
 
 // This file has the arena: the one show of a company that is as large as Size.ArenaSeats says.
@@ -103,6 +105,8 @@ tiers:
 		}
 		orders := randomOrders(part.random, seats/seatsPerArenaOrder)
 		for n, o := range orders {
+			// A buyer has one hold at a time, so no two blocks share one.
+			o.Buyer.Email = email.MustParse(strings.Replace(o.Buyer.Email.String(), "@", fmt.Sprintf(".b%d@", i+1), 1))
 			if n%8 == 7 {
 				o.Fate = InvoiceOpen
 			}
