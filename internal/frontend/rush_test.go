@@ -3,10 +3,12 @@ package frontend_test
 import (
 	"crypto/sha256"
 	"crypto/tls"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"runtime"
 	"strings"
 	"sync"
@@ -14,7 +16,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/process/httpcache"
 	"github.com/holdfast-db/holdfast/internal/testkit/webtest"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 )
 
 func TestARushHasNoImageAndNoHTTP2UntilTheTurn(t *testing.T) {
@@ -74,12 +78,28 @@ func TestARushHasNoImageAndNoHTTP2UntilTheTurn(t *testing.T) {
 		return sees(visitor, "/e/evening") == lean
 	})
 
-	visitor.Join(s)
+	for name, b := range map[string]*webtest.Browser{"lean": visitor, "earlier": early} {
+		joined := b.API(s, "POST", "/api/v1/events/evening/queue?room=de", map[string]any{}).Want(200)
+		text, err := url.PathUnescape(joined.Header.Get(queuehttp.EntryHeader))
+		must(t, err)
+		if b == early {
+			text += string(joined.Body)
+		} else {
+			joined.WantText(`<html lang="de"`, `id="queue"`)
+		}
+		var entry queuehttp.EntryResponse
+		must(t, json.Unmarshal([]byte(text), &entry))
+		if entry.Page != "before_draw" || entry.Key == "" || (entry.Token != "") != (b == early) {
+			t.Errorf("joining on the %s connection gives %s", name, text)
+		}
+		if h := joined.Header; h.Get("Cache-Control") != httpcache.Never || h.Get("Access-Control-Allow-Origin") != "" {
+			t.Errorf("the answer on the %s connection can be shared: %v", name, h)
+		}
+	}
 	for _, path := range []string{"/e/evening", "/e/evening/queue/shared?lang=en", "/e/evening/queue"} {
 		if got := sees(visitor, path); got != lean {
 			t.Errorf("%s in the rush: %s, want %s", path, got, lean)
 		}
-		early.Join(s)
 		if got := sees(early, path); got != usual {
 			t.Errorf("%s on an earlier connection: %s, want %s", path, got, usual)
 		}

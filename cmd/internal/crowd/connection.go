@@ -23,6 +23,10 @@ const (
 	directPatience = 5 * time.Minute
 )
 
+// chromiumCurves has Chromium's key exchanges, of which the first two get a key share. By default Go would compute a
+// share of P-384 too, which costs more than those two.
+var chromiumCurves = []tls.CurveID{tls.X25519MLKEM768, tls.X25519, tls.CurveP256, tls.CurveP384}
+
 // A connection is the http.RoundTripper of one browser. It connects when a request needs it, stays connected until the
 // server closes, and then resumes the TLS session. Its transport repeats a request that a GOAWAY has refused.
 type connection struct {
@@ -47,8 +51,11 @@ func (crowd *Crowd) connectionOf(buyerNumber int) *connection {
 	c := &connection{crowd: crowd, address: loopbackAddress(buyerNumber)}
 	c.transport = &http.Transport{
 		DialContext: c.dial,
-		// Go prefers X25519MLKEM768, as browsers do. Checking the chain would only cost the load generator's time.
-		TLSClientConfig:     &tls.Config{InsecureSkipVerify: true, ClientSessionCache: tls.NewLRUClientSessionCache(1)},
+		TLSClientConfig: &tls.Config{
+			InsecureSkipVerify: true, // checking the chain would only cost the load generator's time
+			ClientSessionCache: tls.NewLRUClientSessionCache(1),
+			CurvePreferences:   chromiumCurves,
+		},
 		TLSHandshakeTimeout: handshakeTimeout,
 		ForceAttemptHTTP2:   true,
 		HTTP2:               &http.HTTP2Config{MaxReadFrameSize: 16 << 10}, // as in Chromium

@@ -24,16 +24,19 @@ type queueEntry struct {
 
 func (e *queueEntry) join(ctx context.Context, v *visitor.Visitor) (visitor.QueueEntry, error) {
 	entry, err := v.Join(ctx)
-	if err != nil {
-		return entry, err
+	if err == nil {
+		e.noteJoin(entry)
 	}
+	return entry, err
+}
+
+func (e *queueEntry) noteJoin(entry visitor.QueueEntry) {
 	// The errors are ignored, because the checks after the sale would detect an invalid key.
 	key, _ := hex.DecodeString(entry.Key)
 	copy(e.key[:], key)
 	network, _ := hex.DecodeString(entry.Network)
 	copy(e.network[:], network)
 	e.queueNumber = holdfast.QueueNumber(entry.Number)
-	return entry, nil
 }
 
 // outlook returns what the shared status means for the entry. isKnown is false if only a frontend can tell the position.

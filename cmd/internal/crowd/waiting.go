@@ -84,19 +84,24 @@ func (b *buyer) takePlace(ctx context.Context, due time.Time) (entry visitor.Que
 	if page.soldOut {
 		return entry, soldOut
 	}
+	hasRoom := false
 	err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
-		entry, err = b.join(ctx, b.Visitor)
+		entry, hasRoom, err = b.JoinAsScript(ctx)
 		return err
 	})
 	if err != nil {
 		return entry, b.outcomeOfError(err, joinRefused)
 	}
+	b.noteJoin(entry)
 	b.recordEntry(entry, due)
 
-	if !page.postsForm { // the script replaces the page's content with the waiting room
+	switch {
+	case page.postsForm:
+		if r, err = b.fetch(ctx, b.navigate, b.pagePath("/queue")); err == nil {
+			b.loadFiles(ctx, r.page().files)()
+		}
+	case !hasRoom: // the script replaces the page's content with the waiting room
 		_, err = b.load(ctx, b.Get, b.pagePath(sharedRoomSuffix))
-	} else if r, err = b.fetch(ctx, b.navigate, b.pagePath("/queue")); err == nil {
-		b.loadFiles(ctx, r.page().files)()
 	}
 	if err != nil { // the first poll loads it again
 		return entry, ongoing

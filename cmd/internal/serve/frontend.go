@@ -256,7 +256,9 @@ func followRemovals(ctx context.Context, c *client.Client, self *identity.Identi
 // openListener listens for browsers, unless the frontend does already.
 func (f *frontendFlags) openListener() (err error) {
 	if f.Listener == nil {
-		if f.Listener, err = net.Listen("tcp", f.listen); err != nil {
+		// TCP's keep-alive would cost four system calls for each connection, and the server's timeouts end dead ones sooner.
+		listening := net.ListenConfig{KeepAlive: -1}
+		if f.Listener, err = listening.Listen(context.Background(), "tcp", f.listen); err != nil {
 			return fmt.Errorf("cannot listen for browsers: %w", err)
 		}
 	}

@@ -3,6 +3,7 @@ package visitor
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -42,6 +43,25 @@ func (v *Visitor) Join(ctx context.Context) (QueueEntry, error) {
 	}
 	v.storeToken(&entry)
 	return entry, err
+}
+
+// JoinAsScript joins as the script of an event's page does. In a rush, the answer has the waiting room too.
+func (v *Visitor) JoinAsScript(ctx context.Context) (entry QueueEntry, hasRoom bool, err error) {
+	request, err := v.answerChallenge(ctx, "/queue/challenge?secret="+v.secret, fields{"secret": v.secret})
+	if err != nil {
+		return entry, false, err
+	}
+	var answer Resource
+	if err := v.call(ctx, http.MethodPost, v.eventPath("/queue?room=en"), "", request, &answer); err != nil {
+		return entry, false, err
+	}
+	if answer.queueEntry == "" {
+		err = answer.Decode(&entry)
+		v.storeToken(&entry)
+		return entry, false, err
+	}
+	text, err := url.PathUnescape(answer.queueEntry)
+	return entry, true, errors.Join(err, json.Unmarshal([]byte(text), &entry))
 }
 
 // QueueEntry polls the visitor's queue entry. If it is the visitor's turn, this starts their shopping session.

@@ -23,7 +23,8 @@ type Resource struct {
 	Gzipped   bool
 	SharedFor time.Duration // how long a CDN may cache it; 0 if not cacheable
 
-	discard bool // set before a request whose body is not needed
+	discard    bool   // set before a request whose body is not needed
+	queueEntry string // the header of a join that is answered with the waiting room
 }
 
 // unpackers has *gzip.Reader values, of which each takes 40 kB.

@@ -167,11 +167,14 @@ func (v *Visitor) tryOnce(ctx context.Context, method, path, key string, body []
 	}
 	defer res.Body.Close()
 	got := Resource{Gzipped: res.Header.Get("Content-Encoding") == "gzip", SharedFor: sharedFor(res.Header)}
+	got.queueEntry = res.Header.Get("Queue-Entry")
 	refused := res.StatusCode >= http.StatusMultipleChoices
-	if discards && !refused {
+	if (discards || got.queueEntry != "") && !refused {
 		_, err = io.Copy(io.Discard, res.Body)
 	} else {
-		got.Body, err = io.ReadAll(io.LimitReader(res.Body, bodyBytesMax))
+		body := bytes.NewBuffer(make([]byte, 0, min(max(res.ContentLength, 0), bodyBytesMax)+bytes.MinRead))
+		_, err = body.ReadFrom(io.LimitReader(res.Body, bodyBytesMax))
+		got.Body = body.Bytes()
 	}
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package webtest
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"net/http/httptest"
 	"net/netip"
 	"sync"
@@ -51,6 +52,7 @@ type LiveShop struct {
 	tb        testing.TB
 	cluster   *testcluster.Cluster
 	client    *client.Client
+	config    frontend.Config // of the first frontend
 	frontends []*frontend.Server
 	ahead     atomic.Int64 // of the frontends' clock, in nanoseconds
 
@@ -118,6 +120,7 @@ func (s *LiveShop) start(proxy string, spec eventspec.Spec, options []func(*chec
 	}
 	cfg.Payments = s.payments(options, handlers, cfg.Persons)
 	cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}
+	s.config = cfg
 	if proxy == "" {
 		s.URL = "http://" + s.serve(cfg)
 		return
@@ -128,6 +131,15 @@ func (s *LiveShop) start(proxy string, spec eventspec.Spec, options []func(*chec
 	other := cfg
 	other.StaticSuffix = "\n"
 	p.Start(proxy, [2]string{s.serve(cfg), s.serve(other)})
+}
+
+// ServeWithTLS starts another frontend, which browsers reach without a proxy, and returns its URL.
+func (s *LiveShop) ServeWithTLS(certificate tls.Certificate) string {
+	cfg := s.config
+	cfg.TrustedProxies = nil
+	cfg.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}}
+	f := Start(s.tb, cfg, func(c *frontend.Config) { c.PublicURL = "https://" + c.Listener.Addr().String() })
+	return f.Config.PublicURL
 }
 
 // serve starts a frontend, and returns its host and port.

@@ -26,12 +26,16 @@ const (
 	waiterRequests
 	arrivalHandshakes
 	waiterHandshakes
+	// Behind a long lane of handshakes, connections wait unread: see park.
+	parkedArrivals
+	parkedWaiters
 	laneCount
 )
 
 var (
 	requestLanes   = [Buyer]lane{Arrival: arrivalRequests, Waiter: waiterRequests}
 	handshakeLanes = [Buyer]lane{Arrival: arrivalHandshakes, Waiter: waiterHandshakes}
+	parkingLanes   = [Buyer]lane{Arrival: parkedArrivals, Waiter: parkedWaiters}
 )
 
 // A quota is how much of a lane one round releases for each core. A buyer's request takes several rounds, so they must be
@@ -39,9 +43,17 @@ var (
 const (
 	requestQuota   = 8
 	handshakeQuota = 1
+	parkingQuota   = 2 * handshakeQuota // so that the lane of handshakes fills up again
 )
 
-var quotas = [laneCount]int{
+// parkFrom is the length of a lane of handshakes, for each core, from which further connections are parked.
+const parkFrom = 32
+
+// passesPerRound is how much work may start at once before a round begins. A round costs four system calls, which is
+// a twentieth of a request.
+const passesPerRound = 4
+
+var quotas = [...]int{
 	arrivalRequests:   requestQuota,
 	waiterRequests:    requestQuota,
 	arrivalHandshakes: handshakeQuota,
@@ -53,6 +65,7 @@ type backlog struct {
 	mu      sync.Mutex
 	begun   chan struct{} // tells run that a round has begun; nil unless run is running
 	inRound bool
+	passes  int                  // since the last round
 	lanes   [laneCount]list.List // of *queued
 
 	roundBegan      time.Time
@@ -61,11 +74,11 @@ type backlog struct {
 }
 
 type queued struct {
-	since    time.Time
-	released chan struct{}
+	since   time.Time
+	release func() // called with the backlog's mutex held
 }
 
-// tryPass reports whether work may start at once. That work begins a round.
+// tryPass reports whether work may start at once. That work may begin a round.
 func (b *backlog) tryPass() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -77,7 +90,8 @@ func (b *backlog) beginRound() bool {
 	if b.inRound {
 		return false
 	}
-	if b.begun != nil {
+	if b.passes++; b.begun != nil && b.passes >= passesPerRound {
+		b.passes = 0
 		b.inRound = true
 		b.begun <- struct{}{}
 	}
@@ -91,14 +105,14 @@ func (b *backlog) wait(ctx context.Context, l lane, timeout time.Duration) bool 
 		b.mu.Unlock()
 		return true
 	}
-	work := &queued{since: time.Now(), released: make(chan struct{})}
-	element := b.lanes[l].PushBack(work)
+	released := make(chan struct{})
+	element := b.lanes[l].PushBack(&queued{since: time.Now(), release: func() { close(released) }})
 	b.mu.Unlock()
 
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	select {
-	case <-work.released:
+	case <-released:
 		return true
 	case <-timer.C:
 	case <-ctx.Done():
@@ -107,6 +121,26 @@ func (b *backlog) wait(ctx context.Context, l lane, timeout time.Duration) bool 
 	defer b.mu.Unlock()
 	b.lanes[l].Remove(element) // does nothing if the work was released meanwhile
 	return false
+}
+
+// park queues a new connection if many handshakes of its class wait already, and reports whether it did. When its place
+// in that lane is near, serve is called in a new goroutine.
+//
+// A handshake that waits has a goroutine and the parsed ClientHello, about 30 kB. A parked connection has only its socket.
+func (b *backlog) park(class Class, serve func()) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	parked := &b.lanes[parkingLanes[class]]
+	if !b.inRound || parked.Len() == 0 && b.hasRoom(class) {
+		return false
+	}
+	parked.PushBack(&queued{since: time.Now(), release: func() { go serve() }})
+	return true
+}
+
+// hasRoom reports whether the lane of a class's handshakes is short. The caller must hold b.mu.
+func (b *backlog) hasRoom(class Class) bool {
+	return b.lanes[handshakeLanes[class]].Len() < parkFrom*runtime.GOMAXPROCS(0)
 }
 
 // run releases the queued work until ctx ends. From then on nothing is queued.
@@ -146,6 +180,12 @@ func (b *backlog) nextRound() bool {
 			b.inRound = true
 		}
 	}
+	for class, l := range parkingLanes {
+		if b.lanes[l].Len() > 0 && b.hasRoom(Class(class)) {
+			b.release(l, cores*parkingQuota)
+			b.inRound = true
+		}
+	}
 	b.roundHandshakes = waitingHandshakes - b.lanes[arrivalHandshakes].Len()
 	return b.inRound
 }
@@ -154,7 +194,7 @@ func (b *backlog) nextRound() bool {
 func (b *backlog) release(l lane, count int) {
 	waiting := &b.lanes[l]
 	for range min(count, waiting.Len()) {
-		close(waiting.Remove(waiting.Front()).(*queued).released)
+		waiting.Remove(waiting.Front()).(*queued).release()
 	}
 }
 
@@ -173,12 +213,23 @@ func (b *backlog) longestWait() (wait time.Duration) {
 // standingWait tells a standing queue from a burst.
 const standingWait = 2 * time.Second
 
-// hasStanding reports whether a lane has a standing queue of at least that length.
-func (b *backlog) hasStanding(l lane, length int64) bool {
+// waitingHandshakes returns how many connections of all classes wait for their handshake, and whether that queue stands.
+func (b *backlog) waitingHandshakes() (count int64, isStanding bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	oldest := b.lanes[l].Front()
-	return oldest != nil && int64(b.lanes[l].Len()) >= length && time.Since(oldest.Value.(*queued).since) >= standingWait
+	for l := arrivalHandshakes; l < laneCount; l++ {
+		if oldest := b.lanes[l].Front(); oldest != nil {
+			count += int64(b.lanes[l].Len())
+			isStanding = isStanding || time.Since(oldest.Value.(*queued).since) >= standingWait
+		}
+	}
+	return count, isStanding
+}
+
+// hasStanding reports whether at least so many handshakes wait in a standing queue.
+func (b *backlog) hasStanding(length int64) bool {
+	count, isStanding := b.waitingHandshakes()
+	return isStanding && count >= length
 }
 
 func (b *backlog) stop() {
@@ -214,8 +265,6 @@ func (g *Gate) Run(ctx context.Context, newProbe func() (Probe, error)) error {
 
 // WaitingHandshakes is the number of queued TLS handshakes.
 func (g *Gate) WaitingHandshakes() int {
-	b := &g.backlog
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.lanes[arrivalHandshakes].Len() + b.lanes[waiterHandshakes].Len()
+	count, _ := g.backlog.waitingHandshakes()
+	return int(count)
 }

@@ -24,7 +24,11 @@ type Conn struct {
 	from     netip.Addr    // zero for a trusted proxy
 	usage    *NetworkUsage // counts it
 
+	addressClass Class         // what its address had proved when it was accepted
+	parkedFor    time.Duration // see backlog.park
+
 	isLean, isCounted atomic.Bool // see rush.go
+	writes            writeBuffer
 
 	// The listener's mutex guards the fields below.
 	handshake     Handshake
@@ -96,7 +100,7 @@ var errHandshakeShed = errors.New("the frontend is too busy for a handshake")
 
 func (c *Conn) awaitHandshake() error {
 	l := c.listener
-	class := c.handshakeClass()
+	class := c.addressClass
 	if class >= Buyer {
 		return nil
 	}
@@ -105,12 +109,12 @@ func (c *Conn) awaitHandshake() error {
 	c.endIdle()
 	l.mu.Unlock()
 	began := time.Now()
-	isFull := class == Arrival && backlog.hasStanding(arrivalHandshakes, l.cfg.ConnsMax*7/8)
-	if isFull || !backlog.wait(l.ctx, handshakeLanes[class], handshakeWaitMax) {
+	isFull := c.parkedFor == 0 && l.isQueueFull(class)
+	if isFull || !backlog.wait(l.ctx, handshakeLanes[class], handshakeWaitMax-c.parkedFor) {
 		l.refused.Add(1)
 		return errHandshakeShed
 	}
-	handshake := Handshake{Wait: time.Since(began), IsCrowded: backlog.hasStanding(arrivalHandshakes, l.cfg.ConnsMax/2)}
+	handshake := Handshake{Wait: c.parkedFor + time.Since(began), IsCrowded: backlog.hasStanding(l.cfg.ConnsMax / 2)}
 	l.mu.Lock()
 	c.handshake = handshake
 	c.beginIdle(idleSilent)

@@ -36,8 +36,8 @@ type ListenerConfig struct {
 //
 // Near the limit it releases idle connections, the least recently used
 // first and those of buyers, staff and webhooks last, as nginx does. Browsers connect again when they need to. If no
-// connection is idle, new ones wait in the kernel's backlog. New visitors' queued handshakes leave an eighth of the
-// connections to others.
+// connection is idle, new ones wait in the kernel's backlog. Queued handshakes leave an eighth of the connections to
+// those that skip the queue.
 //
 // One IP network keeps at most a quarter of the connections that are not busy. Beyond that it gets a few that end after
 // one answer, and only then are its connections refused.
@@ -50,7 +50,7 @@ type Listener struct {
 	closed chan struct{}  // signals that a connection has closed; capacity 1
 	wg     sync.WaitGroup // has Serve, and the goroutines that release or refuse a connection
 
-	serving sync.WaitGroup // has the goroutine that net/http runs for each connection
+	serving sync.WaitGroup // has the parked connections, and the goroutine that net/http runs for each other one
 
 	mu        sync.Mutex // guards the fields below, and those of each Conn
 	conns     map[*Conn]struct{}
@@ -196,9 +196,17 @@ func (l *Listener) nextToRelease() *Conn {
 	return nil
 }
 
-// serve serves a new connection in the background, unless its network has too many.
+// serve serves a new connection in the background, unless its network has too many, or too many handshakes wait.
 func (l *Listener) serve(raw net.Conn) {
-	c := &Conn{Conn: raw, listener: l, from: l.peer(raw)}
+	c := &Conn{Conn: raw, listener: l, from: l.peer(raw), addressClass: Internal}
+	if l.tls != nil {
+		c.addressClass = c.handshakeClass()
+	}
+	isQueued := c.addressClass < Buyer
+	if isQueued && l.isQueueFull(c.addressClass) {
+		l.refuse(raw)
+		return
+	}
 	// Each connection has its own server, because net/http can send GOAWAY only by shutting a server down.
 	c.server = l.cfg.NewServer()
 	if !l.add(c) {
@@ -211,7 +219,34 @@ func (l *Listener) serve(raw net.Conn) {
 		c.server.SetKeepAlivesEnabled(false)
 		c.server.IdleTimeout = c.server.ReadHeaderTimeout
 	}
-	one := &oneConnListener{conn: c, addr: raw.LocalAddr()}
+	acceptedAt := time.Now()
+	l.serving.Add(1)
+	unpark := func() {
+		c.parkedFor = time.Since(acceptedAt)
+		l.handOver(c)
+	}
+	if !isQueued || !l.cfg.Gate.backlog.park(c.addressClass, unpark) {
+		l.handOver(c)
+	}
+}
+
+// queueSixteenthsMax is the share of the connections that may wait for a handshake when another one of a class arrives.
+var queueSixteenthsMax = [Buyer]int64{Arrival: 13, Waiter: 14}
+
+// isQueueFull reports whether another queued handshake would take a connection that is kept for a higher class.
+func (l *Listener) isQueueFull(class Class) bool {
+	return l.cfg.Gate.backlog.hasStanding(l.cfg.ConnsMax * queueSixteenthsMax[class] / 16)
+}
+
+// handOver gives a connection to its server.
+func (l *Listener) handOver(c *Conn) {
+	defer l.serving.Done()
+	if c.parkedFor >= handshakeWaitMax {
+		l.refused.Add(1)
+		_ = c.Close()
+		return
+	}
+	one := &oneConnListener{conn: c, addr: c.LocalAddr()}
 	if l.tls != nil {
 		one.conn = tls.Server(c, l.tls)
 	}

@@ -32,6 +32,7 @@ type site struct {
 
 	headerTimeout atomic.Int64 // 0: handshakeTimeout
 	stall         sync.Mutex   // /stalled waits for it
+	writes        atomic.Int64 // to all sockets
 }
 
 const handshakeTimeout = time.Second
@@ -48,7 +49,7 @@ func newSite(t *testing.T, connsMax int64) *site {
 	must(t, err)
 	s := &site{t: t, gate: &Gate{}, address: raw.Addr().String(), certificate: borrowed.TLS.Certificates[0]}
 	s.Listener = NewListener(ListenerConfig{
-		Listener:       raw,
+		Listener:       countingListener{raw, &s.writes},
 		TLS:            &tls.Config{Certificates: []tls.Certificate{s.certificate}},
 		ConnsMax:       connsMax,
 		Gate:           s.gate,
@@ -77,8 +78,12 @@ func newSite(t *testing.T, connsMax int64) *site {
 
 func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	conn := ConnOf(r.Context())
-	handshake, _ := json.Marshal(conn.BeginRequest())
+	met := conn.BeginRequest()
+	handshake, _ := json.Marshal(met)
 	w.Header().Set("Handshake", string(handshake))
+	if conn.Postpone(met) != nil {
+		w.WriteHeader(http.StatusTooManyRequests)
+	}
 	for step := range strings.SplitSeq(r.URL.Path, "/") {
 		switch step {
 		case "buyer":
@@ -98,6 +103,9 @@ func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			defer s.stall.Unlock()
 		case "page":
 			fmt.Fprint(w, s.page)
+		case "prepared":
+			w.Header().Set("Content-Length", fmt.Sprint(len(s.page)))
+			conn.WriteBody(w, []byte(s.page))
 		}
 	}
 	w.Header().Set("Lean", fmt.Sprint(conn.IsLean()))
@@ -278,40 +286,6 @@ func TestWhenEachKindOfIdleConnectionMakesRoom(t *testing.T) {
 				t.Errorf("kind %d is released with %v available, want %v", kind, got, want)
 			}
 		})
-	}
-}
-
-func TestQueuedHandshakesLeaveRoomForBuyers(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	s := newSite(t, 16)
-	buyer := s.browser(addressOf(1), true)
-	buyer.get("/buyer")
-	buyer.client.CloseIdleConnections()
-	probe := make(heldProbe)
-	var visitors sync.WaitGroup
-	defer visitors.Wait()
-	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
-	defer close(probe)
-	visitors.Go(func() { s.gate.backlog.run(ctx, probe) })
-	until(t, "a round has begun", func() bool { return !s.gate.backlog.tryPass() })
-
-	handshakes := make(chan Handshake, 14)
-	for n := range cap(handshakes) {
-		visitors.Go(func() { handshakes <- s.browser(addressOf(100+n), true).get("/") })
-	}
-	until(t, "all are queued", func() bool { return s.gate.WaitingHandshakes() == 14 })
-	time.Sleep(standingWait) // for all of them, so that the queue still stands when the first has left
-	for n := range 3 {
-		if _, err := s.browser(addressOf(200+n), true).client.Get("https://" + s.address); err == nil {
-			t.Error("a new visitor is served before the queue")
-		}
-	}
-	within(t, "refused", int64(s.Refused()), 3, 3)
-	buyer.get("/")
-	probe <- struct{}{}
-	if first := <-handshakes; s.gate.Postpone(first) == nil {
-		t.Errorf("a visitor is not sent away after %v, although the queue takes most connections", first.Wait)
 	}
 }
 

@@ -9,15 +9,15 @@ import (
 
 // This file sends new visitors away for a while, before the wait for a handshake grows until browsers give up.
 //
-// Sending a visitor away costs a handshake, which is half of what serving them costs. If all returned after a fixed
-// time, enough of them would keep the queue long for ever, and none would be served: a congestion collapse. So each gets
-// the next free time in a schedule, as in a virtual queue, and they return no faster than they can be served.
+// Sending a visitor away costs a handshake, which is two thirds of what serving them costs. If they could be sent away again,
+// enough of them would keep the queue long for ever, and none would be served: a congestion collapse. So a visitor is sent away
+// once, and returns in the lane of the waiting visitors. Each gets the next free time in a schedule, as in a virtual queue, so
+// that they return no faster than they can be served.
 
 const (
 	// handshakeWaitLong is the wait for a handshake from which new visitors are sent away.
 	handshakeWaitLong = 12 * time.Second
 	// returnMin and returnMax limit the time after which they return. A full schedule uses the later half at random.
-	// Whoever returns while the rush lasts is sent away again.
 	returnMin = 45 * time.Second
 	returnMax = 4 * time.Minute
 	// returnSpacing is the time between two returns, as a multiple of the time between two queued handshakes.
@@ -53,11 +53,18 @@ func (s *returnSchedule) book(now time.Time) time.Duration {
 }
 
 // Postpone returns an error with the time to return if a new visitor's handshake has waited too long or in a crowded
-// queue, and otherwise nil.
-func (g *Gate) Postpone(handshake Handshake) *holdfast.Error {
-	if handshake.Wait < handshakeWaitLong && !handshake.IsCrowded {
+// queue, and otherwise nil. handshake is the result of BeginRequest.
+func (c *Conn) Postpone(handshake Handshake) *holdfast.Error {
+	if !handshake.isTooSlow() || c.addressClass != Arrival {
 		return nil
 	}
+	c.listener.waiterAddresses.Add(c.from)
+	return c.listener.cfg.Gate.sendAway()
+}
+
+func (h Handshake) isTooSlow() bool { return h.Wait >= handshakeWaitLong || h.IsCrowded }
+
+func (g *Gate) sendAway() *holdfast.Error {
 	refusal := g.Refuse(Arrival)
 	g.backlog.mu.Lock()
 	defer g.backlog.mu.Unlock()

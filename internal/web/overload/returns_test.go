@@ -13,19 +13,19 @@ func TestARushBeyondTheCapacityDoesNotCollapse(t *testing.T) {
 	withRush(t, 100, func(t *testing.T, r *rush) {
 		var spaced atomic.Int64
 		visit := func() {
-			for {
+			for _, lane := range handshakeLanes {
 				began := time.Now()
-				if !r.backlog.wait(t.Context(), arrivalHandshakes, handshakeWaitMax) {
+				if !r.backlog.wait(t.Context(), lane, handshakeWaitMax) {
 					t.Error("a handshake has waited until the browser shows its error page")
 					return
 				}
 				wait := time.Since(began)
 				r.core.run(15 * time.Millisecond)
-				refusal := r.Postpone(Handshake{Wait: wait})
-				if refusal == nil {
+				if lane == waiterHandshakes || !(Handshake{Wait: wait}).isTooSlow() {
 					r.request(t.Context(), Arrival, proxy)
 					return
 				}
+				refusal := r.sendAway()
 				if refusal.RetryAfter > returnMin {
 					spaced.Add(1)
 				}
@@ -67,7 +67,7 @@ func TestABurstIsNoStandingQueue(t *testing.T) {
 		for _, wait := range []time.Duration{0, standingWait - 1, 1} {
 			time.Sleep(wait)
 			for length := range int64(5) {
-				if got, want := b.hasStanding(arrivalHandshakes, length), wait == 1 && length <= 3; got != want {
+				if got, want := b.hasStanding(length), wait == 1 && length <= 3; got != want {
 					t.Errorf("after %v more, %d stand: %t, want %t", wait, length, got, want)
 				}
 			}

@@ -218,6 +218,9 @@ func (s *Service) joinQueue(r *server.Request) error {
 	if body.Assertion != "" {
 		response.Account = r.AccountText(r.Visitor.Account)
 	}
+	if language := r.URL.Query().Get(RoomField); language != "" && r.Conn().IsLean() {
+		return s.answerWithRoom(r, language, response)
+	}
 	response.BatchIndex = &entry.Token.IndexInBatch
 	response.Proof = hexHashes(entry.Token.Proof)
 	return r.JSON(http.StatusOK, response)

@@ -3,6 +3,7 @@ package queuehttp
 import (
 	"cmp"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -140,19 +141,44 @@ func waitingRoom(p *server.PageRequest) page.WaitingRoomView {
 // sell-out.
 func (s *Service) sharedQueuePage(r *server.Request) error {
 	s.expectNextPoll(r)
-	return r.SharedPage("/queue", cmp.Or(locale.Find(r.FormValue(server.LanguageField)), s.cfg.Locale),
-		func(p *server.PageRequest, w io.Writer) error {
-			v := waitingRoom(p)
-			d := r.Event.QueueDocument(&p.View, s.cfg.Now(), s.pollBudget(&p.View))
-			v.Entry = page.QueueEntry{
-				Drawn:       d.Seed != "",
-				Ahead:       -1,
-				DelayReason: p.Locale.Text(d.WaitReason.Text()),
-				DelayCode:   string(d.WaitReason),
-			}
-			v.Screen = chooseScreen(queue.Status{State: holdfast.QueueEntryWaiting, Drawn: v.Entry.Drawn}, &p.View)
-			return s.cfg.Pages.WaitingRoom(w, v)
-		})
+	return r.SharedPage("/queue", s.languageOf(r.FormValue(server.LanguageField)), s.writeSharedRoom)
+}
+
+// languageOf returns the language of a tag, or the site's.
+func (s *Service) languageOf(tag string) *locale.Locale {
+	return cmp.Or(locale.Find(tag), s.cfg.Locale)
+}
+
+func (s *Service) writeSharedRoom(p *server.PageRequest, w io.Writer) error {
+	v := waitingRoom(p)
+	d := p.Event.QueueDocument(&p.View, s.cfg.Now(), s.pollBudget(&p.View))
+	v.Entry = page.QueueEntry{
+		Drawn:       d.Seed != "",
+		Ahead:       -1,
+		DelayReason: p.Locale.Text(d.WaitReason.Text()),
+		DelayCode:   string(d.WaitReason),
+	}
+	v.Screen = chooseScreen(queue.Status{State: holdfast.QueueEntryWaiting, Drawn: v.Entry.Drawn}, &p.View)
+	return s.cfg.Pages.WaitingRoom(w, v)
+}
+
+// In a rush, a browser that joins gets the waiting room with the answer, which saves one of an arrival's three requests.
+// page/static/join.js asks for that with the parameter RoomField, whose value is the page's language. The body is then
+// the shared page, which is compressed already, and EntryHeader has the entry as percent-encoded JSON.
+const (
+	RoomField   = "room"
+	EntryHeader = "Queue-Entry"
+)
+
+// answerWithRoom answers a join with the waiting room.
+func (s *Service) answerWithRoom(r *server.Request, language string, entry EntryResponse) error {
+	entry.Token = "" // the cookie has it
+	text, err := json.Marshal(entry)
+	if err != nil {
+		return err
+	}
+	r.Writer.Header().Set(EntryHeader, url.PathEscape(string(text)))
+	return r.SharedPageForOne("/queue", s.languageOf(language), s.writeSharedRoom)
 }
 
 var pageAvailability = map[queue.Availability]page.Availability{

@@ -60,7 +60,7 @@ func (s *Server) admit(r *Request, limits Limits, handshake overload.Handshake) 
 		r.class = min(max(r.class, proven), limits.classMax)
 	}
 	if r.class == overload.Arrival && r.Method == http.MethodGet {
-		if refusal := s.cfg.Gate.Postpone(handshake); refusal != nil {
+		if refusal := r.Conn().Postpone(handshake); refusal != nil {
 			return refusal
 		}
 	}

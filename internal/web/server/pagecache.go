@@ -20,6 +20,11 @@ func (r *Request) SharedPage(subpath string, l *locale.Locale, render func(*Page
 	return r.sharedPage(subpath, l, httpcache.ForOneSecond, render)
 }
 
+// SharedPageForOne is SharedPage for a response whose headers are personal, and which no cache may therefore keep.
+func (r *Request) SharedPageForOne(subpath string, l *locale.Locale, render func(*PageRequest, io.Writer) error) error {
+	return r.sharedPage(subpath, l, "", render)
+}
+
 // EventPageVary is the header Vary of a shared event page.
 const EventPageVary = "Cookie, Accept-Language"
 
@@ -64,7 +69,9 @@ func (r *Request) sharedPage(
 		return err
 	}
 	body := shared.Encode(r.Writer.Header(), r.Request)
-	httpcache.Share(r.Writer.Header(), control)
+	if control != "" {
+		httpcache.Share(r.Writer.Header(), control)
+	}
 	return r.html(http.StatusOK, httpcache.Response{Body: body, Policy: shared.Policy})
 }
 

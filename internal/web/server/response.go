@@ -29,7 +29,7 @@ func (r *Request) Bytes(status int, contentType string, body []byte) error {
 	h.Set("Content-Type", contentType)
 	h.Set("Content-Length", strconv.Itoa(len(body)))
 	r.Writer.WriteHeader(status)
-	_, _ = r.Writer.Write(body) // fails only if the visitor has disconnected
+	r.Conn().WriteBody(r.Writer, body)
 	return nil
 }
 

@@ -11,9 +11,9 @@ document.addEventListener('submit', async e => {
   e.preventDefault();
   showBusy($('button', form));
   const event = form.getAttribute('action').split('/')[2];
-  const r = await insist('POST', `/api/v1/events/${event}/queue`, await answer(form));
+  const r = await insist('POST', `/api/v1/events/${event}/queue?room=${document.documentElement.lang}`, await answer(form));
   if (!r.ok) return form.submit(); // fall back to the personal page
   history.pushState(null, '', form.action);
   addEventListener('popstate', () => location.href.startsWith(form.action) || location.reload());
-  document.dispatchEvent(new CustomEvent('joined', { detail: { ...r.body, event } }));
+  document.dispatchEvent(new CustomEvent('joined', { detail: { ...r.body, event, html: r.html } }));
 });

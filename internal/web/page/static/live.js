@@ -52,13 +52,16 @@ export const read = (url, headers) =>
   fetch(url, { cache: 'no-cache', headers: { ...headers, 'Cache-Control': 'no-transform' }, signal: readTimeout() });
 
 // api sends a request and returns {ok, status, body}. Status 0 means that no response of a frontend arrived, so the
-// request may have taken effect. That includes a proxy's own 502, 503 or 504.
+// request may have taken effect. That includes a proxy's own 502, 503 or 504. A join in a rush also returns html, the
+// waiting room.
 export async function api(method, path, body, idempotencyKey) {
   const headers = { Accept: 'application/json', 'X-CSRF-Token': $('meta[name=csrf]').content };
   if (body) headers['Content-Type'] = 'application/json';
   if (idempotencyKey) headers['Idempotency-Key'] = idempotencyKey;
   try {
     const r = await (method === 'GET' ? read(path, headers) : fetch(path, { method, headers, body: body && JSON.stringify(body) }));
+    const entry = r.ok && r.headers.get('Queue-Entry');
+    if (entry) return { ok: true, status: r.status, body: JSON.parse(decodeURIComponent(entry)), html: await r.text() };
     const parsed = (r.headers.get('Content-Type') || '').includes('json') ? await r.json() : {};
     return { ok: r.ok, status: r.status >= 500 && !parsed.error?.code ? 0 : r.status, body: parsed };
   } catch {

@@ -1,7 +1,7 @@
 // The waiting room: polls the queue's document, which is the same for all visitors, and computes the visitor's position
 // and waiting time from it. It asks a frontend only when the visitor's turn has come.
 import { $, $$, api, announce, count, el, jitter, money, pause, plural, retryAfter, t } from './live.js';
-import { refresh } from './refresh.js';
+import { refresh, showPage } from './refresh.js';
 import { computePosition, outlook } from './outlook.js';
 import { claim, showWish, store, stored } from './wish.js';
 import './join.js';
@@ -111,7 +111,7 @@ async function fromDocument() {
 
 // showShared shows the page that all waiting visitors share, with this visitor's numbers.
 async function showShared(entry) {
-  const shown = await refresh(`/e/${me.event}/queue/shared?lang=${document.documentElement.lang}`);
+  const shown = entry.html ? showPage(entry.html) : await refresh(`/e/${me.event}/queue/shared?lang=${document.documentElement.lang}`);
   if (shown && root()) show(entry);
   showWish();
   return shown;

@@ -20,28 +20,36 @@ function replaceMain(main) {
   if (isSame) $('.crumb').prepend(loaded);
 }
 
-// refresh loads this page again and replaces its content, without a flash and without stopping the sound.
+/**
+ * showPage replaces this page's content with that of another, without a flash and without stopping the sound.
+ * @param {string} html
+ * @returns {boolean} false if html is no page of the shop
+ */
+export function showPage(html) {
+  // The parser checks inline styles against the current page's policy, which may not list them.
+  const page = new DOMParser().parseFromString(html.replace(/<style>[^]*?<\/style>/g, ''), 'text/html'), main = $('main', page);
+  if (!main) return false;
+  const focused = $('main').contains(document.activeElement);
+  const before = headlines();
+  replaceMain(main);
+  document.title = page.title;
+  document.body.className = page.body.className;
+  // A shared page has no CSRF token, so copy the current page's token into the new forms.
+  const csrf = $('meta[name=csrf]'), fresh = $('meta[name=csrf]', page).content;
+  if (fresh !== 'shared') csrf.content = fresh;
+  for (const input of $$('input[name=csrf]')) input.value = csrf.content;
+  activate();
+  if (focused) $('main').focus();
+  announceChanges(before);
+  return true;
+}
+
+// refresh loads this page again and shows it.
 export async function refresh(url = location.href) {
   try {
     const r = await read(url, { Accept: 'text/html' });
     if (r.status === 429 || r.status >= 500) return false;
-    // The parser checks inline styles against the current page's policy, which may not list them.
-    const html = (await r.text()).replace(/<style>[^]*?<\/style>/g, '');
-    const page = new DOMParser().parseFromString(html, 'text/html'), main = $('main', page);
-    if (!main || r.redirected) return location.assign(r.url);
-    const focused = $('main').contains(document.activeElement);
-    const before = headlines();
-    replaceMain(main);
-    document.title = page.title;
-    document.body.className = page.body.className;
-    // A shared page has no CSRF token, so copy the current page's token into the new forms.
-    const csrf = $('meta[name=csrf]'), fresh = $('meta[name=csrf]', page).content;
-    if (fresh !== 'shared') csrf.content = fresh;
-    for (const input of $$('input[name=csrf]')) input.value = csrf.content;
-    activate();
-    if (focused) $('main').focus();
-    announceChanges(before);
-    return true;
+    return !r.redirected && showPage(await r.text()) || location.assign(r.url);
   } catch {
     return false;
   }

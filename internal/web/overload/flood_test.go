@@ -1,0 +1,143 @@
+package overload
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"runtime"
+	"sync"
+	"testing"
+	"time"
+)
+
+// A flood is a site on one core, whose gate releases a round only when the test says so.
+type flood struct {
+	*site
+	probe    heldProbe
+	visitors sync.WaitGroup
+}
+
+// withFlood runs a test at a site that knows the first address as a buyer's, and the second as a waiting visitor's. When
+// the test returns, the gate releases everything.
+func withFlood(t *testing.T, connsMax int64, test func(f *flood)) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	f := &flood{site: newSite(t, connsMax), probe: make(heldProbe)}
+	f.headerTimeout.Store(int64(handshakeWaitMax))
+	for n, path := range []string{"/buyer", "/waiter"} {
+		known := f.browser(addressOf(1+n), true)
+		known.get(path)
+		known.client.CloseIdleConnections()
+	}
+	defer f.visitors.Wait()
+	ctx, stop := context.WithCancel(t.Context())
+	defer close(f.probe)
+	defer stop()
+	f.visitors.Go(func() { f.gate.backlog.run(ctx, f.probe) })
+	until(t, "a round has begun", func() bool { return !f.gate.backlog.tryPass() })
+	test(f)
+}
+
+// status returns 0 for the browser's error page.
+func (f *flood) status(address int) int {
+	b := f.browser(addressOf(address), true)
+	defer b.client.CloseIdleConnections()
+	response, err := b.client.Get("https://" + f.address)
+	if err != nil {
+		return 0
+	}
+	must(f.t, response.Body.Close())
+	return response.StatusCode
+}
+
+// enqueue returns when a visitor waits for a handshake. The channel gets the status of their answer.
+func (f *flood) enqueue(address int) <-chan int {
+	before := f.gate.WaitingHandshakes()
+	status := make(chan int, 1)
+	f.visitors.Go(func() { status <- f.status(address) })
+	until(f.t, "the visitor is queued", func() bool { return f.gate.WaitingHandshakes() > before })
+	return status
+}
+
+func (f *flood) lengthOf(l lane) int64 {
+	b := &f.gate.backlog
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return int64(b.lanes[l].Len())
+}
+
+func TestQueuedHandshakesLeaveRoomForHigherClasses(t *testing.T) {
+	withFlood(t, 16, func(f *flood) {
+		for n := range 13 {
+			f.enqueue(100 + n)
+		}
+		time.Sleep(standingWait)
+		within(t, "status of a new visitor", int64(f.status(200)), 0, 0)
+		f.enqueue(2)
+		within(t, "status of a second waiting visitor", int64(f.status(2)), 0, 0)
+		within(t, "refused", int64(f.Refused()), 2, 2)
+		within(t, "status of a buyer", int64(f.status(1)), http.StatusOK, http.StatusOK)
+	})
+}
+
+func TestAVisitorIsSentAwayOnlyOnce(t *testing.T) {
+	withFlood(t, 16, func(f *flood) {
+		first := f.enqueue(100)
+		for n := range 11 {
+			f.enqueue(101 + n)
+		}
+		time.Sleep(standingWait)
+		f.probe <- struct{}{}
+		within(t, "status in a crowded queue", int64(<-first), http.StatusTooManyRequests, http.StatusTooManyRequests)
+		returned := f.enqueue(100)
+		f.probe <- struct{}{}
+		within(t, "status after the return", int64(<-returned), http.StatusOK, http.StatusOK)
+	})
+}
+
+func TestConnectionsBehindALongQueueAreParked(t *testing.T) {
+	const parked = 40
+	withFlood(t, 1000, func(f *flood) {
+		var answers []<-chan int
+		for n := range parkFrom + parked {
+			answers = append(answers, f.enqueue(100+n))
+		}
+		within(t, "parked", f.lengthOf(parkedArrivals), parked, parked)
+		within(t, "status of a buyer", int64(f.status(1)), http.StatusOK, http.StatusOK)
+		waiting := f.enqueue(2)
+		within(t, "parked waiting visitors", f.lengthOf(parkedWaiters), 0, 0)
+
+		for n := range answers {
+			f.probe <- struct{}{}
+			left := int64(len(answers) - n - 1)
+			until(t, "the round has begun", func() bool { return int64(f.gate.WaitingHandshakes()) == left && f.Open() <= left+1 })
+			within(t, "handshakes that are not parked", f.lengthOf(arrivalHandshakes), min(left, 1), parkFrom+parkingQuota)
+		}
+		for _, answer := range append(answers, waiting) {
+			if status := <-answer; status == 0 {
+				t.Error("a visitor sees the browser's error page")
+			}
+		}
+	})
+}
+
+func TestAConnectionThatWasParkedTooLongIsClosed(t *testing.T) {
+	s := newSite(t, 10)
+	near, far := net.Pipe()
+	c := &Conn{Conn: near, listener: s.Listener, parkedFor: handshakeWaitMax}
+	s.serving.Add(1)
+	s.handOver(c)
+	if _, err := far.Read(make([]byte, 1)); err == nil || s.Refused() != 1 {
+		t.Errorf("a read returns %v, and %d are refused; want the end of the connection, and 1", err, s.Refused())
+	}
+}
+
+func TestClosingEndsParkedConnections(t *testing.T) {
+	withFlood(t, 1000, func(f *flood) {
+		var last <-chan int
+		for n := range parkFrom + 3 {
+			last = f.enqueue(100 + n)
+		}
+		must(t, f.Close())
+		within(t, "status", int64(<-last), 0, 0)
+	})
+}
