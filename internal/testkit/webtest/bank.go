@@ -42,6 +42,7 @@ type Bank struct {
 	Cluster  *Cluster
 	URL      string                                              // where browsers are told to pay
 	Methods  payment.Methods                                     // the payment methods that buyers are offered
+	Limits   payment.RateLimits                                  // of the shop's calls; zero means those of an ordinary account
 	Pay      func(clientSecret, method string) int               // pays like the buyer's browser
 	Handlers map[holdfast.EffectKind]paymentworker.EffectHandler // for emails and webhooks
 	shared   *checkout.DirectPayments                            // see DirectPayments
@@ -94,7 +95,8 @@ func (b *Bank) DirectPayments() *checkout.DirectPayments {
 	c := b.Cluster.Shards.Client()
 	b.worker = StartWorker(b.Cluster.T,
 		paymentworker.Config{Client: c, Provider: b.Provider, Name: "w" + b.Cluster.T.Name(), ConcurrentEffectsMax: 4,
-			Handlers: b.Handlers, Traits: func(holdfast.EventID) []byte { return []byte("key of cards") }})
+			Handlers: b.Handlers, RateLimits: b.Limits,
+			Traits: func(holdfast.EventID) []byte { return []byte("key of cards") }})
 	b.shared = checkout.NewDirectPayments(c, b.Provider, b.worker,
 		checkout.ProviderInfo{Name: "sandbox", PublishableKey: SandboxInfo(b.Server).PublishableKey,
 			SandboxURL: b.URL, Methods: b.Methods,

@@ -51,5 +51,9 @@ func (p *purchase) createPayment(ctx context.Context, earlier holdfast.Hold) (Fo
 		attempt.quote = new(*earlier.Quote)
 		attempt.quote.CaptureMethod = p.request.CaptureMethod
 	}
-	return p.payments.GetOrCreate(ctx, attempt)
+	form, err := p.payments.GetOrCreate(ctx, attempt)
+	if err == nil {
+		p.rememberAttempt(attempt)
+	}
+	return form, err
 }

@@ -29,6 +29,7 @@ type Service struct {
 	Now      func() time.Time
 
 	newHolds cache.Cache[holdfast.HoldID, holdfast.BuyerID] // see ExpectCheckout
+	begun    cache.Cache[holdfast.HoldID, *begunAttempt]    // see begun.go
 	setUp    sync.Once
 
 	voucherShops cache.Cache[voucherShopKey, bool] // see HasVoucherShop
@@ -37,8 +38,7 @@ type Service struct {
 // ExpectCheckout notes a hold that this frontend has just granted. If its first checkout comes here too, the buyer's key is stored
 // while the hold is read. For any other hold that must wait, or a stranger could use up the few keys that a hold may have.
 func (s *Service) ExpectCheckout(h *holdfast.Hold) {
-	const newHoldsMax = 1 << 15
-	s.setUp.Do(func() { s.newHolds.Max = newHoldsMax })
+	s.limitCaches()
 	if s.Vault != nil && !h.Repeated {
 		s.newHolds.Set(h.ID, h.Buyer, h.Remaining)
 	}
@@ -336,6 +336,9 @@ var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun",
 func (s *Service) Status(
 	ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID,
 ) (PaymentStatus, time.Time, error) {
+	if s.isSoldAtFirstTry(ctx, event, buyer, id) {
+		return PaymentStatus{State: PaymentSold}, s.Now(), nil
+	}
 	s.expectProviderCall(event, payment.PriorityFetch)
 	h, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)
 	if err != nil {
