@@ -79,7 +79,7 @@ func TestARushHasNoImageAndNoHTTP2UntilTheTurn(t *testing.T) {
 	})
 
 	for name, b := range map[string]*webtest.Browser{"lean": visitor, "earlier": early} {
-		joined := b.API(s, "POST", "/api/v1/events/evening/queue?room=de", map[string]any{}).Want(200)
+		joined := b.Do("POST", s.URL+"/api/v1/events/evening/queue?room=de", map[string]any{}).Want(200)
 		text, err := url.PathUnescape(joined.Header.Get(queuehttp.EntryHeader))
 		must(t, err)
 		if b == early {

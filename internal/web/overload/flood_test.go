@@ -2,6 +2,7 @@ package overload
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 	"net/http"
 	"runtime"
@@ -140,4 +141,46 @@ func TestClosingEndsParkedConnections(t *testing.T) {
 		must(t, f.Close())
 		within(t, "status", int64(<-last), 0, 0)
 	})
+}
+
+// BenchmarkRefusal measures how fast one core takes connections from the kernel's queue while the queue of handshakes is
+// full. At a higher rate the kernel drops connections of every class.
+func BenchmarkRefusal(b *testing.B) {
+	const batch = 500 // fits into the kernel's queue
+	raw, err := (&net.ListenConfig{KeepAlive: -1}).Listen(b.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer func() { _ = raw.Close() }()
+	l := NewListener(ListenerConfig{Listener: raw, TLS: &tls.Config{}, ConnsMax: 1, Gate: &Gate{}})
+	l.cfg.Gate.backlog.lanes[arrivalHandshakes].PushBack(&queued{})
+	hello := make([]byte, 1800) // the size of a browser's
+	for b.Loop() {
+		b.StopTimer()
+		var clients []net.Conn
+		for range batch {
+			client, err := net.Dial("tcp", raw.Addr().String())
+			if err == nil {
+				_, err = client.Write(hello)
+			}
+			if err != nil {
+				b.Fatal(err)
+			}
+			clients = append(clients, client)
+		}
+		b.StartTimer()
+		for range batch {
+			conn, err := raw.Accept()
+			if err != nil {
+				b.Fatal(err)
+			}
+			l.serve(conn)
+		}
+		b.StopTimer()
+		for _, client := range clients {
+			_ = client.Close()
+		}
+		b.StartTimer()
+	}
+	b.ReportMetric(float64(l.Refused())/b.Elapsed().Seconds(), "connections/s")
 }
