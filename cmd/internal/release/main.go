@@ -106,6 +106,9 @@ func commonFiles(version string) (files []file, err error) {
 	if files, err = documents(); err != nil {
 		return nil, err
 	}
+	if err := stamp(files, version); err != nil {
+		return nil, err
+	}
 	for _, c := range []struct{ shell, name string }{
 		{"bash", "holdfast.bash"}, {"zsh", "_holdfast"}, {"fish", "holdfast.fish"}, {"powershell", "holdfast.ps1"},
 	} {
@@ -119,11 +122,11 @@ func commonFiles(version string) (files []file, err error) {
 	return files, nil
 }
 
-// documents returns the guides, and the deployment files that they name, so that an archive is enough to run a site.
+// documents returns the guides, with the examples and deployment files that they name, so that an archive is enough to run a site.
 func documents() (files []file, err error) {
-	// Git knows which files are executable, whatever the file system says. Building an image needs the source.
+	// Git knows which files are executable, whatever the file system says.
 	listing, err := output(exec.Command("git", "ls-files", "--stage", "--", ":(glob)*.md", "LICENSE*", "docs", "deploy",
-		":!deploy/image", ":!deploy/go.*", ":!*.go"))
+		"client/example_*_test.go", "cmd/holdfast/testdata/clients", ":!deploy/go.*", ":!deploy/*.go"))
 	if err != nil {
 		return nil, err
 	}

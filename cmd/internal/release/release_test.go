@@ -82,7 +82,8 @@ func TestArchiveHasWhatTheGuidesLinkTo(t *testing.T) {
 		}
 		for _, match := range link.FindAllSubmatch(f.content, -1) {
 			target := path.Join(path.Dir(f.name), string(match[1]))
-			if _, ok := modes[target]; !ok && !source.MatchString(target) {
+			isExample := strings.HasPrefix(f.name, "docs/developers/")
+			if _, ok := modes[target]; !ok && (isExample || !source.MatchString(target)) {
 				t.Errorf("%s links to %s, want that in the archive", f.name, target)
 			}
 		}
