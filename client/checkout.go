@@ -108,6 +108,9 @@ type SellRequest struct {
 	// Person is optional: the buyer's encrypted personal data, which are stored first, in the same log entry. They need a
 	// zero CommandID. A repeated request stores nothing.
 	Person []byte
+	// Metadata is optional. It is stored in the same log entry as the sale, and only by the request that makes the sale. A change
+	// keeps the metadata of its purchase, and is refused with holdfast.ChangeNotAllowed if it has any here.
+	Metadata holdfast.Metadata
 }
 
 // Sell turns a hold into an order. Repeating the same request returns the same order.
@@ -117,7 +120,7 @@ func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, err
 		head = conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment,
 			req.IdempotencyScope, req.Hold)
 	}
-	result, err := c.conn().SubmitWithPerson(ctx, req.Event, req.Hold, req.Person, &command.Sell{
+	result, err := c.conn().SubmitSale(ctx, req.Event, req.Person, req.Metadata, &command.Sell{
 		Header:          head,
 		Hold:            req.Hold,
 		SaleKind:        req.SaleKind,

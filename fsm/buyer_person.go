@@ -190,7 +190,8 @@ func (m *Machine) isNeededByOtherDate(e *event, id holdfast.HoldID) bool {
 	}
 	o := s.orders.At(s.holds.At(hold).Order)
 	purchase := s.purchaseOf(o)
-	if !s.hasBuyer(o) && !m.hasAddress(o) && purchase.Notes == 0 { // an interrupted erasure must be able to finish
+	hasData := s.hasBuyer(o) || m.hasAddress(o) || purchase.Notes != 0 || purchase.Metadata.Bytes != 0
+	if !hasData { // an interrupted erasure must be able to finish
 		return false
 	}
 	if purchase.Pending != 0 {
@@ -233,7 +234,7 @@ func (m *Machine) eraseBuyer(order orderSlot) {
 	o := *s.orders.At(order)
 	purchase := s.purchaseOf(&o)
 	hasAddress := m.hasAddress(&o)
-	wasKnown := hasAddress || s.hasBuyer(&o)
+	wasKnown := hasAddress || s.hasBuyer(&o) || purchase.Metadata.Bytes != 0
 	for _, each := range s.ordersOfPurchase(&o) {
 		m.erasePayer(s.orders.At(each).Hold)
 		m.eraseImportedHolder(each, holdfast.TransferID{})
@@ -248,6 +249,7 @@ func (m *Machine) eraseBuyer(order orderSlot) {
 	m.eraseNetworkOfTurns(s.eventOf(&o), s.buyerIDOf(order))
 	m.deletePerson(s.orderID(purchase.First).Hold())
 	s.eraseNotes(order)
+	s.setMetadata(order, nil) // an id in another system would lead to the buyer
 	if hasAddress {
 		m.setEmailHash(order, holdfast.EmailHash{})
 	}

@@ -212,6 +212,9 @@ func (c *checker) checkPromos() {
 			RulePerson, "there is personal data of %s, which has ended for good", p.Hold)
 		chunks += chunksFor(int(p.Bytes))
 	}
+	for _, p := range c.state.purchases.All() {
+		chunks += chunksFor(int(p.Metadata.Bytes))
+	}
 	for _, note := range c.state.allNotes() {
 		chunks += chunksFor(note.size())
 	}

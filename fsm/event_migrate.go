@@ -602,6 +602,7 @@ func (c *eventCopy) copyPurchase(p purchaseRecord) purchaseSlot {
 	p.Credits = container.CopyChain(&c.to.credits, &c.from.credits, p.Credits, func(x *creditRecord) { c.renumberOrders(&x.Order, &x.Payer) })
 	p.Refunds = c.copyRefunds(p.Refunds)
 	p.Notes = c.copyNotes(p.Notes)
+	p.Metadata = c.copyMetadata(p.Metadata)
 	if p.Pending != 0 {
 		pending := *c.from.pending.At(p.Pending)
 		pending.Hold = c.holds.Of(pending.Hold)

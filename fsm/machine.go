@@ -55,6 +55,8 @@ type machineScratch struct {
 
 	changeBeforeEntry uint64 // the highest change number of an order before the current entry
 	wallMsBeforeEntry int64
+	// justSold is the hold of the entry's latest Sell, if that has begun a purchase: see command.AttachMetadata.
+	justSold holdfast.HoldID
 
 	searches, explanations searchShares // of the current entry
 

@@ -123,6 +123,7 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	clear(m.explanations)
 	m.changeBeforeEntry = m.state.orderIndex.LastChange
 	m.wallMsBeforeEntry = m.state.wallMs
+	m.justSold = holdfast.HoldID{}
 	// Never lower the cluster version. An entry can carry an older one if it was written by a new leader that had not
 	// yet learned of an upgrade.
 	m.state.index = index

@@ -84,13 +84,25 @@ func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step fu
 	if e == nil {
 		return page
 	}
+	isFiltered := q.Filter != query.OrderFilter{}
+	compared := 0
 	for position := range s.positionsFor(e, q) {
-		page.More = len(page.Orders) == int(min(q.Limit, query.FeedOrdersMax))
+		o := s.orders.At(e.orders[position])
+		matches := !isFiltered || s.matchesFilter(o, q.Filter)
+		isFull := len(page.Orders) == int(min(q.Limit, query.FeedOrdersMax))
+		page.More = matches && isFull || compared == query.FilteredOrdersMax
 		if page.More {
 			break
 		}
 		step()
-		o := s.orders.At(e.orders[position])
+		compared++
+		if isFiltered {
+			page.LastOrder = s.idOf(o)
+			page.LastChange = o.Change
+		}
+		if !matches {
+			continue
+		}
 		order := view(e.orders[position])
 		page.Orders = append(page.Orders, order)
 		page.Holders = append(page.Holders, s.holdersAmong(o, order.Tickets)...)
@@ -98,6 +110,26 @@ func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step fu
 		page.Persons = append(page.Persons, s.buyerOf(o))
 	}
 	return page
+}
+
+// matchesFilter computes only the parts of an order's view that the filter needs.
+func (s *state) matchesFilter(o *orderRecord, f query.OrderFilter) bool {
+	part := holdfast.Order{SoldAt: holdfast.WallTime(o.SoldAtMs)}
+	if f.MetadataKey != "" {
+		part.Metadata = s.metadataIn(s.purchaseOf(o).Metadata)
+	}
+	if f.Status != 0 {
+		details := s.detailsOf(o)
+		balance := s.balanceOf(o, &details, s.refundViews(o))
+		part.Status = s.statusOf(o, &details, &balance)
+	}
+	return f.Matches(&part)
+}
+
+// soldBefore counts the orders of an event that were sold before a time. They are its first ones, because the shard's wall
+// clock never goes back.
+func (s *state) soldBefore(e *event, unixMs int64) uint32 {
+	return uint32(sort.Search(len(e.orders), func(i int) bool { return s.orders.At(e.orders[i]).SoldAtMs >= unixMs }))
 }
 
 // positionsFor yields the positions in e.orders that a request asks for. It ends before one that does not exist.
@@ -118,7 +150,10 @@ func (s *state) positionsFor(e *event, q query.FeedRequest) iter.Seq[uint32] {
 				}
 			}
 		default:
-			for position := q.From; position < count; position++ {
+			if q.Filter.SoldBeforeMs != 0 {
+				count = s.soldBefore(e, q.Filter.SoldBeforeMs)
+			}
+			for position := max(q.From, s.soldBefore(e, q.Filter.SoldFromMs)); position < count; position++ {
 				if !yield(position) {
 					return
 				}

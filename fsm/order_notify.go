@@ -74,9 +74,10 @@ var (
 	}
 	changeChargebackReversed = booked(holdfast.LedgerChargebackReversed, holdfast.NotificationDisputeWon, emailsAll)
 
-	changeDetails = listed(holdfast.HistoryDetailsChanged, holdfast.NotificationDetailsChanged, 0)
-	changeAddress = listed(holdfast.HistoryAddressChanged, holdfast.NotificationAddressChanged, 0)
-	changeErased  = listed(holdfast.HistoryErased, holdfast.NotificationErased, 0)
+	changeDetails  = listed(holdfast.HistoryDetailsChanged, holdfast.NotificationDetailsChanged, 0)
+	changeAddress  = listed(holdfast.HistoryAddressChanged, holdfast.NotificationAddressChanged, 0)
+	changeMetadata = listed(holdfast.HistoryMetadataChanged, holdfast.NotificationMetadataChanged, 0)
+	changeErased   = listed(holdfast.HistoryErased, holdfast.NotificationErased, 0)
 	// changeHolderErased is about a friend, and names their ticket.
 	changeHolderErased = listed(holdfast.HistoryErased, holdfast.NotificationErased, itemized)
 

@@ -16,6 +16,7 @@ func init() { handleWithHold((*Machine).sell) }
 // sell turns a hold into an order. It works even if the sale is paused or closed, since a buyer with a hold may always
 // pay. If the event uses a payment provider, it also enqueues the capture of the payment.
 func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
+	m.justSold = holdfast.HoldID{}
 	e, slot, o := m.findCommandHold(c.Event, c.Hold)
 	if o != holdfast.OK {
 		return o
@@ -54,6 +55,9 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 		return refusal
 	}
 
+	if h.State != holdfast.HoldSold {
+		m.justSold = c.Hold
+	}
 	switch {
 	case h.State == holdfast.HoldSold:
 		m.replacePayment(slot, payment, c.Payment)

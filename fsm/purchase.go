@@ -31,7 +31,8 @@ type purchaseRecord struct {
 	Credits container.Chain[creditRecord]
 	Refunds container.Chain[refundRecord]
 
-	Notes container.Chain[noteRecord]
+	Notes    container.Chain[noteRecord]
+	Metadata metadataRecord
 
 	ConsentWithdrawnMs int64 // see holdfast.Order.ConsentWithdrawnAt
 

@@ -242,6 +242,7 @@ func (s *state) orderView(slot orderSlot) holdfast.Order {
 		EmailRound:         purchase.EmailRound,
 		ConsentWithdrawnAt: holdfast.WallTime(purchase.ConsentWithdrawnMs),
 		EmailFailed:        purchase.EmailFailed,
+		Metadata:           s.metadataIn(purchase.Metadata),
 		Code:               o.Code,
 		Tickets:            s.ticketViews(o, &details),
 		Entries:            s.entryViews(o, &details),

@@ -65,6 +65,8 @@ func (s *state) purchaseFields(p *purchaseRecord, c *wire.Codec) {
 	s.readPaymentsOfPurchase(c, 14)
 	container.ChainField(c, 15, &s.refunds, &p.Refunds, (*refundRecord).fields)
 	container.ChainField(c, 16, &s.notes, &p.Notes, (*noteRecord).fields)
+	wire.Uint(c, 17, &p.Metadata.First)
+	wire.Uint(c, 18, &p.Metadata.Bytes)
 }
 
 func (x *pendingChange) fields(c *wire.Codec) {

@@ -227,6 +227,13 @@ func (s *state) validatePayments() error {
 			return fmt.Errorf("the personal data in slot %d refers to the invalid order %d", slot, p.BuyerOf)
 		}
 	}
+	for _, p := range s.purchases.All() {
+		n, ok := s.validChunks(p.Metadata.First)
+		chunks += n
+		if !ok || n != chunksFor(int(p.Metadata.Bytes)) {
+			return fmt.Errorf("metadata of %d bytes has %d chunks", p.Metadata.Bytes, n)
+		}
+	}
 	for _, note := range s.allNotes() {
 		n, ok := s.validChunks(note.First)
 		chunks += n

@@ -72,9 +72,10 @@ type SellRequest struct {
 	AccessCode    string   `json:"access_code,omitempty" help:"the customer's access code, for its price type and allocation; it counts as one use"`
 	Hold          string   `json:"hold,omitempty" help:"an open hold to sell, instead of a selection"`
 
-	By        string `json:"by" help:"cash, card, invoice or complimentary; or voucher if vouchers pay for everything"`
-	Paid      bool   `json:"paid,omitempty" help:"the invoice is paid already; otherwise it is open"`
-	Reference string `json:"reference,omitempty" help:"such as an invoice's number; it is stored permanently, so leave out names"`
+	By        string            `json:"by" help:"cash, card, invoice or complimentary; or voucher if vouchers pay for everything"`
+	Paid      bool              `json:"paid,omitempty" help:"the invoice is paid already; otherwise it is open"`
+	Reference string            `json:"reference,omitempty" help:"such as an invoice's number; it is stored permanently, so leave out names"`
+	Metadata  holdfast.Metadata `json:"metadata,omitempty" help:"a key and a value to keep with the order, such as crm_id=4711; leave out names"`
 	Discount
 	// TotalMinor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.
 	TotalMinor *int64 `json:"total_minor,omitempty" help:"sell only if the tickets cost this, such as 98.00"`

@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
+	"github.com/holdfast-db/holdfast/internal/process/requestid"
 )
 
 // Client calls operations over HTTP. It is safe for concurrent use, and has nothing to close.
@@ -86,7 +87,7 @@ func (c *Client) try(ctx context.Context, row *Row, in, out any) error {
 	defer response.Body.Close()
 	if response.StatusCode == http.StatusOK {
 		if err := json.NewDecoder(response.Body).Decode(out); err != nil {
-			return noAnswer(err)
+			return noAnswer(fmt.Errorf("%w%s", err, requestid.Suffix(response.Header.Get(requestid.Header))))
 		}
 		return nil
 	}
@@ -95,6 +96,7 @@ func (c *Client) try(ctx context.Context, row *Row, in, out any) error {
 		return noAnswer(fmt.Errorf("%s answers %s", c.URL, response.Status)) // a proxy, in place of the frontend
 	}
 	failure.Error.Status = response.StatusCode
+	failure.Error.RequestID = response.Header.Get(requestid.Header)
 	failure.Error.op = row.Command
 	return failure.Error
 }
@@ -158,6 +160,8 @@ type Error struct {
 	Hold             string                        `json:"hold"`         // the buyer's hold that prevents another one
 	RemainingLimit   int                           `json:"remaining_limit"`
 	Errors           []FieldError                  `json:"errors"` // all mistakes in an event file
+	// RequestID names the request in the log of the frontend. It is empty if the site has sent none.
+	RequestID string `json:"-"`
 
 	op string
 }
@@ -181,9 +185,9 @@ type FieldError struct {
 
 func (e *Error) Error() string {
 	if e.Field != "" {
-		return e.op + ": " + e.Field + ": " + e.Message
+		return e.op + ": " + e.Field + ": " + e.Message + requestid.Suffix(e.RequestID)
 	}
-	return e.op + ": " + e.Message
+	return e.op + ": " + e.Message + requestid.Suffix(e.RequestID)
 }
 
 var kindByStatus = map[int]holdfast.Kind{
@@ -195,7 +199,8 @@ var kindByStatus = map[int]holdfast.Kind{
 	http.StatusServiceUnavailable: holdfast.Unavailable,
 }
 
-// Unwrap leads to a *holdfast.Refusal if the shard has refused the request, and to a *holdfast.Error otherwise.
+// Unwrap leads to a *holdfast.Refusal if the shard has refused the request, and to a *holdfast.Error otherwise. A Code
+// that names no holdfast.Kind, such as holdfast.SubcodeTicketRefunded, is the Subcode of that.
 func (e *Error) Unwrap() error {
 	wait := time.Duration(e.RetryAfterMs) * time.Millisecond
 	kind := cmp.Or(kindByStatus[e.Status], holdfast.Internal)
@@ -227,5 +232,5 @@ func (e *Error) Unwrap() error {
 			}}
 		}
 	}
-	return &holdfast.Error{Kind: kind, Op: e.op, Message: e.Message, Field: e.Field, RetryAfter: wait}
+	return &holdfast.Error{Kind: kind, Subcode: e.Code, Op: e.op, Message: e.Message, Field: e.Field, RetryAfter: wait}
 }

@@ -42,7 +42,7 @@
 //
 // # Export data
 //
-//   - Keep another system in sync: [ListOrders], [ListOrderChanges], [ListAllOrderChanges], [CreateWebhook]
+//   - Keep another system in sync: [ListOrders], [ListOrderChanges], [ListAllOrderChanges], [CreateWebhook], [UpdateMetadata]
 //   - Report and account: [GetReport], [GetCashReport], [GetStatement], [ExportStatement], [SetDeduction],
 //     [ListAllocations], [GetLedger], [ExportLedger]
 //

@@ -2,6 +2,7 @@ package organizer
 
 import (
 	"encoding/json"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -9,7 +10,8 @@ import (
 // eventBytesMax is enough for the largest event file with its image, as JSON.
 const eventBytesMax = 8 << 20
 
-// ListEvents lists the organization's events, oldest first. It has drafts too, except for the role check-in.
+// ListEvents lists the organization's events, oldest first, or by their start if from or before is given. It has drafts too,
+// except for the role check-in.
 var ListEvents = define[EventsRequest, EventList](Row{Name: "listEvents", Route: "GET /events",
 	Roles: AllStaff, Command: "event list",
 	Summary: "List the events",
@@ -20,6 +22,10 @@ var ListEvents = define[EventsRequest, EventList](Row{Name: "listEvents", Route:
 type EventsRequest struct {
 	Name        string `json:"-" query:"name" help:"only the event that has this name"`
 	Show        string `json:"-" query:"show" help:"only the dates of the show that has this name"`
+	Status      string `json:"-" query:"status" help:"only events with this status: draft, published or finished"`
+	From        string `json:"-" query:"from" help:"only events that have not ended by this time, such as 2027-03-01T00:00:00Z"`
+	Before      string `json:"-" query:"before" help:"only events that start before this time"`
+	Search      string `json:"-" query:"search" help:"only events with all these words in their title, name or venue"`
 	NewestFirst bool   `json:"-" query:"newest_first" help:"begin with the event that was created last"`
 	Cursor      string `json:"-" query:"cursor"`
 	Limit       int    `json:"-" query:"limit"`
@@ -42,6 +48,11 @@ type EventSummary struct {
 	Show         string           `json:"show"`                 // events with the same show are its dates
 	Published    bool             `json:"published"`
 	Shard        holdfast.ShardID `json:"shard"`
+	// Status is draft, published, or finished if the event is over or cancelled, or has no date and its sale is closed.
+	Status   string     `json:"status"`
+	StartsAt *time.Time `json:"starts_at,omitempty"` // in UTC; absent without a date
+	DayOnly  bool       `json:"day_only,omitempty"`  // the time is to be announced, and the start is the beginning of the day
+	TimeZone string     `json:"time_zone,omitempty"` // of the venue
 }
 
 // GetEvent reads an event.

@@ -58,6 +58,9 @@ type Order struct {
 	Attempt holdfast.Attempt `json:"attempt,omitempty"`
 	Promo   string           `json:"promo,omitempty"`
 
+	// What your programs keep with the purchase. All its orders have the same, and buyers do not see it.
+	Metadata holdfast.Metadata `json:"metadata,omitempty"`
+
 	LineItems     []LineItem `json:"line_items,omitempty"`
 	CapturedMinor int64      `json:"captured_minor"`
 

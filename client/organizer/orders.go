@@ -13,7 +13,8 @@ var GetOrder = define[OrderRef, Order](Row{Name: "getOrder", Route: "GET /events
 holdfast order show hamlet K7M3QXA`,
 })
 
-// ListOrders lists orders, oldest first.
+// ListOrders lists orders, oldest first. A page of a list by status or metadata compares at most 5,000 orders, so it can be short
+// or empty although there are more.
 var ListOrders = define[OrderListRequest, OrderList](Row{Name: "listOrders", Route: "GET /events/{event}/orders",
 	Roles: OrderReaders, Command: "order list",
 	Summary: "List the orders of an event, oldest first"})
@@ -60,6 +61,15 @@ type OrderListRequest struct {
 	EventRef
 	Cursor string `json:"-" query:"cursor"`
 	Limit  int    `json:"-" query:"limit"`
+	OrderFilter
+}
+
+// OrderFilter selects the orders that match all of its fields. Give the same filter for every page of a list.
+type OrderFilter struct {
+	Status     string `json:"-" query:"status" help:"only orders that have this status, such as paid, invoice_open or refunded"`
+	SoldFrom   string `json:"-" query:"sold_from" help:"only orders sold at this time or later, such as 2027-03-01T00:00:00Z"`
+	SoldBefore string `json:"-" query:"sold_before" help:"only orders sold before this time"`
+	Metadata   string `json:"-" query:"metadata" help:"only orders with this metadata: KEY=VALUE, or KEY for any value"`
 }
 
 // OrderList is a page of orders.
@@ -102,6 +112,7 @@ type OrderExport struct {
 	Query  string `json:"query,omitempty" cli:"-"`
 	State  string `json:"state,omitempty" help:"only orders in this state, such as paid, unpaid, refunded or refund_failed"`
 	Format string `json:"format,omitempty"` // csv, xlsx, table, or json with one order a line, which is the default
+	OrderFilter
 }
 
 // Refund records a refund, which a frontend then makes at the payment provider.

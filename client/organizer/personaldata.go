@@ -38,19 +38,20 @@ type AddressRecord struct {
 
 // PersonalRecord is what a person has entered in one place, and what staff have noted there.
 type PersonalRecord struct {
-	Kind          string   `json:"kind"`           // purchase, hold, transfer, waitlist_entry, ballot_entry or subscription
-	Event         string   `json:"event"`          // for a purchase, the date on which it began
-	Code          string   `json:"code,omitempty"` // of a purchase
-	Name          string   `json:"name,omitempty"`
-	Email         string   `json:"email,omitempty"`
-	PreviousEmail string   `json:"previous_email,omitempty"` // before the latest correction
-	Language      string   `json:"language,omitempty"`
-	Billing       *Billing `json:"billing,omitempty"`
-	Answers       []Answer `json:"answers,omitempty"`
-	Notes         []Note   `json:"notes,omitempty"`
-	Campaign      string   `json:"campaign,omitempty"` // the UTM parameters of the link by which they came
-	Consent       *Consent `json:"consent,omitempty"`  // to marketing
-	Payers        []Payer  `json:"payers,omitempty"`   // from bank statements
+	Kind          string            `json:"kind"`           // purchase, hold, transfer, waitlist_entry, ballot_entry or subscription
+	Event         string            `json:"event"`          // for a purchase, the date on which it began
+	Code          string            `json:"code,omitempty"` // of a purchase
+	Name          string            `json:"name,omitempty"`
+	Email         string            `json:"email,omitempty"`
+	PreviousEmail string            `json:"previous_email,omitempty"` // before the latest correction
+	Language      string            `json:"language,omitempty"`
+	Billing       *Billing          `json:"billing,omitempty"`
+	Answers       []Answer          `json:"answers,omitempty"`
+	Notes         []Note            `json:"notes,omitempty"`
+	Metadata      map[string]string `json:"metadata,omitempty"` // of a purchase
+	Campaign      string            `json:"campaign,omitempty"` // the UTM parameters of the link by which they came
+	Consent       *Consent          `json:"consent,omitempty"`  // to marketing
+	Payers        []Payer           `json:"payers,omitempty"`   // from bank statements
 	// KeptUntilYear is set if the buyer is erased. The name or the billing details are then what their invoices keep until that year ends.
 	KeptUntilYear int `json:"kept_until_year,omitempty"`
 }

@@ -2,9 +2,9 @@ package organizer
 
 // WebhookMessage is the body that a webhook gets.
 type WebhookMessage struct {
-	Version int         `json:"version"` // rises when a field is removed or changes its meaning, but not when one is added
-	ID      string      `json:"id"`      // the header webhook-id
-	Type    string      `json:"type"`    // "order." and the topic, such as order.paid
+	Version int         `json:"version"`                                     // rises when a field is removed or changes its meaning, but not when one is added
+	ID      string      `json:"id"`                                          // the header webhook-id
+	Type    string      `json:"type" jsonschema_extras:"enumOf=WebhookType"` // "order." and the topic
 	Data    OrderChange `json:"data"`
 }
 

@@ -125,6 +125,7 @@ type errorOutput struct {
 	Alternatives   []organizer.Seat `json:"alternatives,omitempty"`      // available seats near the requested ones
 	RemainingLimit int              `json:"remaining_limit,omitempty"`
 	RetryAfter     int64            `json:"retry_after_ms,omitempty"`
+	RequestID      string           `json:"request_id,omitempty"` // if the site's HTTP API has answered
 }
 
 // describeError returns the error's code, message and a hint about what to do next.
@@ -136,6 +137,9 @@ func (a *app) describeError(err error) errorOutput {
 		failure  *holdfast.Error
 	)
 	e := errorOutput{Code: "failure", Message: err.Error()}
+	if ofSite, ok := errors.AsType[*organizer.Error](err); ok {
+		e.RequestID = ofSite.RequestID
+	}
 	switch {
 	case errors.As(err, &usageErr):
 		e.Code = "usage"
@@ -162,6 +166,9 @@ func (a *app) describeError(err error) errorOutput {
 		e.Message = "interrupted"
 	case errors.As(err, &failure):
 		e.Code = failure.Kind.String()
+		if failure.Subcode == holdfast.SubcodeTicketRefunded {
+			e.Code = failure.Subcode
+		}
 		e.Field = failure.Field
 		e.Shard = failure.Shard
 		e.Leader = failure.Leader

@@ -62,6 +62,8 @@ Errors without a decision by the shard. gRPC responses carry the kind as the rea
 		err := &holdfast.Error{Kind: k}
 		fmt.Fprintf(&page, "| %d | `%s` | %s | %d |\n", uint8(k), k, status.Code(rpc.Status(err)), exitCode(err))
 	}
+	fmt.Fprintf(&page, "\nA request of staff that names a refunded ticket by its number, name or id is `invalid` with a code of its own, `%s`.\n",
+		holdfast.SubcodeTicketRefunded)
 	current(t, "../../docs/reference/answers.md", page.Bytes())
 }
 

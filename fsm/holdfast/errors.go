@@ -82,6 +82,10 @@ type Error struct {
 // SubcodeTLS marks an error of the kind Unavailable that has its cause in a missing or refused certificate.
 const SubcodeTLS = "tls"
 
+// SubcodeTicketRefunded marks an error of the kind Invalid for a request of staff that names a ticket which is already refunded.
+// In the organizers' API and on the command line it is the error's code. A request by seat gets SeatNotInOrder.
+const SubcodeTicketRefunded = "ticket_refunded"
+
 func (e *Error) Error() string {
 	var b strings.Builder
 	for _, part := range []string{e.Op, e.Kind.String(), e.Field, e.Message} {

@@ -40,6 +40,27 @@ type EventSummary struct {
 	Performers       string `cbor:",omitzero"` // their names, with commas between them; empty for an offloaded event
 }
 
+// EventStatus says where an event is in its life.
+type EventStatus string
+
+// The statuses of an event.
+const (
+	EventDraft     EventStatus = "draft" // visitors cannot see it
+	EventPublished EventStatus = "published"
+	EventFinished  EventStatus = "finished" // see EventSummary.Finished; it may have been a draft
+)
+
+// Status returns the event's status.
+func (e EventSummary) Status() EventStatus {
+	switch {
+	case e.Finished:
+		return EventFinished
+	case e.Published:
+		return EventPublished
+	}
+	return EventDraft
+}
+
 // Limits of an EventFilter.
 const (
 	EventsPerPageMax = 1000
@@ -49,11 +70,12 @@ const (
 
 // EventFilter selects events from the list. Its zero value selects all that the caller may see, ordered by id.
 type EventFilter struct {
-	Organization string   `cbor:",omitzero"`
-	Names        []string `cbor:",omitempty"` // names or ids; at most FilterNamesMax
-	Show         string   `cbor:",omitzero"`  // the dates of shows of this name, in upper or lower case
-	InMemory     bool     `cbor:",omitzero"`  // leave out offloaded events
-	Drafts       bool     `cbor:",omitzero"`  // only the events in memory that are not published
+	Organization string      `cbor:",omitzero"`
+	Names        []string    `cbor:",omitempty"` // names or ids; at most FilterNamesMax
+	Show         string      `cbor:",omitzero"`  // the dates of shows of this name, in upper or lower case
+	InMemory     bool        `cbor:",omitzero"`  // leave out offloaded events
+	Drafts       bool        `cbor:",omitzero"`  // only the events in memory that are not published
+	Status       EventStatus `cbor:",omitzero"`  // only the events with this status
 	// VoucherShops selects only the events that sell gift vouchers.
 	VoucherShops bool `cbor:",omitzero"`
 	// Search has words, each of which must be a part of the event's title, name or venue, in upper or lower case. A node
@@ -64,6 +86,8 @@ type EventFilter struct {
 	ByDate bool `cbor:",omitzero"`
 	// FromMs leaves out the events that have ended by this Unix time in milliseconds. It needs ByDate.
 	FromMs int64 `cbor:",omitzero"`
+	// StartsBeforeMs selects the events that have a date, and start before this Unix time in milliseconds. It needs ByDate.
+	StartsBeforeMs int64 `cbor:",omitzero"`
 	// EndedByMs selects the events that FromMs would leave out, and reverses the order. It needs ByDate.
 	EndedByMs int64 `cbor:",omitzero"`
 
@@ -83,6 +107,10 @@ func (f *EventFilter) Validate() error {
 	switch {
 	case len(f.Names) > FilterNamesMax:
 		return &Error{Kind: Invalid, Field: "names", Message: fmt.Sprintf("at most %d names", FilterNamesMax)}
+	case f.Status != "" && f.Status != EventDraft && f.Status != EventPublished && f.Status != EventFinished:
+		return &Error{Kind: Invalid, Field: "status", Message: "it must be draft, published or finished"}
+	case f.StartsBeforeMs != 0 && (!f.ByDate || f.EndedByMs != 0):
+		return &Error{Kind: Invalid, Field: "before", Message: "only a list by date, earliest first, can stop at a time"}
 	case f.FromMs != 0 && !f.ByDate:
 		return &Error{Kind: Invalid, Field: "from", Message: "only a list by date can begin at a time"}
 	case f.ByDate && f.OffloadedFromMs != 0, (f.ByDate || f.OffloadedFromMs != 0) && (f.NewestFirst || f.After != 0):

@@ -70,6 +70,8 @@ const (
 
 	HistoryGameDetached  HistoryKind = 39 // a game of a season ticket got a ticket of its own; both orders have the entry
 	HistoryGameCancelled HistoryKind = 40
+
+	HistoryMetadataChanged HistoryKind = 41
 )
 
 var historyKindNames = []string{"", "booked", "captured", "refund_paid", "refund_retried", "email_requested",
@@ -77,7 +79,7 @@ var historyKindNames = []string{"", "booked", "captured", "refund_paid", "refund
 	"transfer_cancelled", "transferred", "recalled", "returned", "return_withdrawn", "scanned_in", "scanned_out",
 	"scan_refused", "scan_undone", "exchanged", "replaces", "given_out", "cancelled", "banned",
 	"payment_recorded", "payment_corrected", "add_ons_bought", "email_bounced", "ban_lifted", "linked_dispute",
-	"code_changed", "suspended", "resumed", "moved", "reinstated", "game_detached", "game_cancelled"}
+	"code_changed", "suspended", "resumed", "moved", "reinstated", "game_detached", "game_cancelled", "metadata_changed"}
 
 func (k HistoryKind) String() string { return enumName(historyKindNames, "history_kind_", uint8(k)) }
 

@@ -40,6 +40,9 @@ type Order struct {
 	// Links leads to all other orders that changes have linked to this one, oldest first, and then to its pending change.
 	Links []OrderLink `cbor:",omitempty"`
 
+	// Metadata is that of the whole purchase, or nil.
+	Metadata Metadata `cbor:",omitempty" json:",omitempty"`
+
 	Status   OrderStatus
 	Balance  Balance
 	Payments []OrderPayment `cbor:",omitempty"` // oldest first

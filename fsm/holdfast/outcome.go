@@ -199,6 +199,8 @@ const (
 	AddresseesFull Outcome = 144
 	// NotesFull: the purchase has had NotesPerPurchaseMax notes.
 	NotesFull Outcome = 250
+	// MetadataFull: the Metadata of the purchase would exceed its limits.
+	MetadataFull Outcome = 246
 	// NoteUnknown: the purchase has never had a note with this number, or its buyer was erased.
 	NoteUnknown Outcome = 251
 	// BuyerStillNeeded: the purchase has a ticket, an outstanding refund or a pending change on a later or upcoming date.
@@ -448,7 +450,8 @@ func Outcomes() []Outcome {
 		PaymentInUse, InvoiceRefused, BuyerBanned, MailboxHasEntry, MailboxOverLimit, CardOverLimit, MailboxHasTransfer, DecisionsFull,
 		OrderUnknown, InvoiceNotOpen, PaymentFixed, RefundUnknown, OrderNotPaid, OrderDisputed, DisputesFull,
 		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutEmail, AccountDisconnected, RefundPending, CreditUnavailable,
-		RefundTooLarge, LedgerFull, RefundOwed, AddresseesFull, NotesFull, NoteUnknown, BuyerStillNeeded, NoFeesToRefund, VoucherRefundIsWhole,
+		RefundTooLarge, LedgerFull, RefundOwed, AddresseesFull, NotesFull, NoteUnknown, MetadataFull,
+		BuyerStillNeeded, NoFeesToRefund, VoucherRefundIsWhole,
 		VoucherReserved, VoucherShopStaysOpen, PaymentLinkLimit,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
 		TicketNotValid, TicketUsed, TransferAlreadyPending, TransferLimit, GameNotCovered, SeasonTicketUnpaid,
@@ -609,6 +612,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	MailboxHasEntry: {"mailbox_has_entry",
 		"this email address, or a variant of it, already has an entry; no other was made: use that entry"},
 	AddresseesFull: {"addressees_full", "the event keeps as many invoices of erased buyers as it can; nothing was erased: save them, and ask the operator to erase with --erase-invoices"},
+	MetadataFull:   {"metadata_full", "the purchase would have more than 50 keys or 4,096 bytes of metadata; nothing was changed"},
 	NotesFull:      {"notes_full", "the purchase has had the maximum number of notes, removed ones included; this one was not saved"},
 	NoteUnknown:    {"note_unknown", "the purchase has no note with this number; nothing was changed"},
 	BuyerStillNeeded: {"buyer_still_needed",

@@ -159,6 +159,7 @@ const pinnedOutcomes = `
 144 addressees_full
 250 notes_full
 251 note_unknown
+246 metadata_full
 252 buyer_still_needed
 242 no_fees_to_refund
 120 voucher_refund_is_whole

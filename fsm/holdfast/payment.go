@@ -290,6 +290,8 @@ const (
 
 	NotificationGameCancelled NotificationReason = 53 // a game of a season ticket does not take place; its share is being refunded
 	NotificationGameDetached  NotificationReason = 54 // a game of a season ticket has a ticket of its own; the new order gets the email
+
+	NotificationMetadataChanged NotificationReason = 55 // only for webhooks
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
@@ -300,7 +302,7 @@ var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancel
 	"ballot_reminder", "banned", "invoice_part_paid", "payment_corrected", "add_ons_bought", "payment_returned",
 	"payment_reversed", "ban_lifted", "payment_link", "payment_link_cancelled", "waitlist_message", "waitlist_cancelled",
 	"bank_details_changed", "bank_transfer_reminder", "voucher_replaced", "voucher_expiring",
-	"first_right", "first_right_reminder", "game_cancelled", "game_detached"}
+	"first_right", "first_right_reminder", "game_cancelled", "game_detached", "metadata_changed"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))

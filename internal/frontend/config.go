@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/dependency"
+	"github.com/holdfast-db/holdfast/internal/process/requestid"
 	"github.com/holdfast-db/holdfast/internal/protocol/hashdomain"
 	"github.com/holdfast-db/holdfast/internal/protocol/tracing"
 	"github.com/holdfast-db/holdfast/internal/store/person"
@@ -163,7 +164,7 @@ func (c Config) withDefaults() Config {
 	c.Limits = c.Limits.withDefaults()
 	c.PublicURL = strings.TrimSuffix(c.PublicURL, "/")
 	c.Locale = cmp.Or(c.Locale, locale.English)
-	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	c.Logger = requestid.Logger(cmp.Or(c.Logger, slog.New(slog.DiscardHandler)))
 	c.Printer = cmp.Or(c.Printer, &ticket.Printer{Log: c.Logger})
 	c.readTimeout = cmp.Or(c.readTimeout, readTimeout)
 	if c.Now == nil {

@@ -13,6 +13,7 @@ info:
     now; if it has ended, the answer is 410, or 404 after a long time. Other contents under the same key are refused with 422
     (command_reused). An answer with status 503, or 429 with the code overloaded, decided nothing: repeat the request with the same
     key. After any other refusal, use a new key to try again. After 24 hours, or a million newer requests, a key may count as new.
+    Every response has the header Request-Id.
 servers:
   - url: /
 security: [{}, {visitor: []}, {shopKey: [], buyerAddress: []}, {visitor: [], shopKey: [], buyerAddress: []}]
@@ -841,6 +842,7 @@ components:
       description: >-
         400 the request is wrong, 401 the visitor is not identified, 403 not allowed, 404 not found, 409 refused, 410 expired or over,
         429 too many requests, 503 not available right now. Retry-After and retry_after_ms say when to retry, if that helps.
+      headers: {Request-Id: {description: Names the request in the log of the frontend, schema: {type: string}}}
       content: {application/json: {schema: {$ref: "#/components/schemas/Failure"}}}
   schemas:
     # Generated from here on: go test ./internal/frontend -run Reference -rewrite

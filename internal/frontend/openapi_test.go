@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
@@ -108,6 +109,7 @@ func enums(t *testing.T) map[string][]string {
 		"TicketStatus":     namesOf[holdfast.TicketStatus](),
 		"UserRole":         namesOf[holdfast.UserRole](),
 		"QuestionKind":     namesOf[eventspec.QuestionKind](),
+		"WebhookType":      webhook.Types(),
 		"Screen":           namesOf[page.Screen](),
 		"Identity":         namesIn(signin.IdentityNames),
 		"Audience":         namesIn(shop.AudienceNames),
@@ -148,16 +150,23 @@ func (g schemaGenerator) write(out *bytes.Buffer) {
 	for _, body := range g.bodies {
 		encoded, err := json.Marshal(map[string]any{body.name: g.schema(body, strict[body.name])})
 		must(t, err)
-		var doc yaml.Node // unlike a map, it keeps the order of the fields
-		must(t, yaml.Unmarshal(encoded, &doc))
-		g.layOut(doc.Content[0])
-		var text strings.Builder
-		encoder := yaml.NewEncoder(&text)
-		encoder.SetIndent(2)
-		must(t, encoder.Encode(&doc))
-		for line := range strings.Lines(text.String()) {
-			out.WriteString("    " + line)
-		}
+		g.writeJSON(out, encoded)
+	}
+}
+
+// writeJSON appends an object with a schema's name and the schema to a document.
+func (g schemaGenerator) writeJSON(out *bytes.Buffer, encoded []byte) {
+	var doc yaml.Node // unlike a map, it keeps the order of the fields
+	must(g.t, yaml.Unmarshal(encoded, &doc))
+	removeDefaults(&doc, "")
+	g.layOut(doc.Content[0])
+	doc.Content[0].Style = 0
+	var text strings.Builder
+	encoder := yaml.NewEncoder(&text)
+	encoder.SetIndent(2)
+	must(g.t, encoder.Encode(&doc))
+	for line := range strings.Lines(text.String()) {
+		out.WriteString("    " + line)
 	}
 }
 
@@ -219,6 +228,8 @@ func (g schemaGenerator) schema(described namedBody, strict bool) *jsonschema.Sc
 			return &jsonschema.Schema{Type: "string", Pattern: "^[a-z]{3}$"}
 		case of.Kind() != reflect.Struct && g.enums[of.Name()] != nil:
 			return &jsonschema.Schema{Type: "string", Extras: map[string]any{"enumOf": of.Name()}}
+		case of == reflect.TypeFor[json.RawMessage]() && slices.Contains(bodiesWithSpec, root):
+			return &jsonschema.Schema{Ref: "#/components/schemas/" + eventSchemaName}
 		case of == reflect.TypeFor[json.RawMessage](), of == reflect.TypeFor[map[string]any]():
 			return &jsonschema.Schema{Type: "object", AdditionalProperties: jsonschema.TrueSchema}
 		case of.Kind() != reflect.Struct && of.Implements(reflect.TypeFor[encoding.TextMarshaler]()):

@@ -10,7 +10,7 @@ info:
     repeated for 24 hours: it is executed once, and the response shows the object as it is now. Other contents under the
     same key are refused with 422. The other requests do no harm when they are repeated. A list takes a limit of 1 to 200
     and the next_cursor of its last response. Each key may send 50 requests a second to each frontend, and 200 at once.
-    After 429 and 503, wait as Retry-After says and send the same request again.
+    After 429 and 503, wait as Retry-After says and send the same request again. Every response has the header Request-Id.
 servers:
   - url: /
 security: [{key: []}]
@@ -217,10 +217,14 @@ paths:
     get:
       operationId: listEvents
       summary: "List the events"
-      description: "It lists the organization's events, oldest first. It has drafts too, except for the role check-in. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event list."
+      description: "It lists the organization's events, oldest first, or by their start if from or before is given. It has drafts too, except for the role check-in. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event list."
       parameters:
         - {name: name, in: query, required: false, description: "only the event that has this name", schema: {type: string}}
         - {name: show, in: query, required: false, description: "only the dates of the show that has this name", schema: {type: string}}
+        - {name: status, in: query, required: false, description: "only events with this status: draft, published or finished", schema: {type: string}}
+        - {name: from, in: query, required: false, description: "only events that have not ended by this time, such as 2027-03-01T00:00:00Z", schema: {type: string}}
+        - {name: before, in: query, required: false, description: "only events that start before this time", schema: {type: string}}
+        - {name: search, in: query, required: false, description: "only events with all these words in their title, name or venue", schema: {type: string}}
         - {name: newest_first, in: query, required: false, description: "begin with the event that was created last", schema: {type: boolean}}
         - {name: cursor, in: query, required: false, schema: {type: string}}
         - {name: limit, in: query, required: false, schema: {type: integer}}
@@ -870,6 +874,10 @@ paths:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: cursor, in: query, required: false, schema: {type: string}}
         - {name: limit, in: query, required: false, schema: {type: integer}}
+        - {name: status, in: query, required: false, description: "only orders that have this status, such as paid, invoice_open or refunded", schema: {type: string}}
+        - {name: sold_from, in: query, required: false, description: "only orders sold at this time or later, such as 2027-03-01T00:00:00Z", schema: {type: string}}
+        - {name: sold_before, in: query, required: false, description: "only orders sold before this time", schema: {type: string}}
+        - {name: metadata, in: query, required: false, description: "only orders with this metadata: KEY=VALUE, or KEY for any value", schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrderList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -878,11 +886,15 @@ paths:
     get:
       operationId: listOrders
       summary: "List the orders of an event, oldest first"
-      description: "It lists orders, oldest first. Roles: owner, box-office, support, auditor. Command: holdfast order list."
+      description: "It lists orders, oldest first. A page of a list by status or metadata compares at most 5,000 orders, so it can be short or empty although there are more. Roles: owner, box-office, support, auditor. Command: holdfast order list."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: cursor, in: query, required: false, schema: {type: string}}
         - {name: limit, in: query, required: false, schema: {type: integer}}
+        - {name: status, in: query, required: false, description: "only orders that have this status, such as paid, invoice_open or refunded", schema: {type: string}}
+        - {name: sold_from, in: query, required: false, description: "only orders sold at this time or later, such as 2027-03-01T00:00:00Z", schema: {type: string}}
+        - {name: sold_before, in: query, required: false, description: "only orders sold before this time", schema: {type: string}}
+        - {name: metadata, in: query, required: false, description: "only orders with this metadata: KEY=VALUE, or KEY for any value", schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrderList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -906,6 +918,10 @@ paths:
       description: "It downloads all orders that match, from one consistent state. Viewers do not get the buyers. Roles: owner, box-office, support, auditor, viewer. Command: holdfast order list."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: status, in: query, required: false, description: "only orders that have this status, such as paid, invoice_open or refunded", schema: {type: string}}
+        - {name: sold_from, in: query, required: false, description: "only orders sold at this time or later, such as 2027-03-01T00:00:00Z", schema: {type: string}}
+        - {name: sold_before, in: query, required: false, description: "only orders sold before this time", schema: {type: string}}
+        - {name: metadata, in: query, required: false, description: "only orders with this metadata: KEY=VALUE, or KEY for any value", schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/OrderExport"}}}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
@@ -1090,6 +1106,20 @@ paths:
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InvoiceCancellation"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/metadata:
+    post:
+      operationId: updateMetadata
+      summary: "Set or remove keys in the metadata of a purchase"
+      description: "It sets keys in the metadata of the purchase that an order belongs to, and leaves the other keys. An empty value removes its key. It is refused with metadata_full if the result would exceed the limits. Roles: owner, box-office, support. Command: holdfast order set-metadata."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/MetadataUpdate"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -2516,6 +2546,7 @@ components:
       description: >-
         400 a field is wrong, 401 the key is not valid, 403 the role does not allow it, 404 not found in your organization,
         409 refused, 422 the Idempotency-Key was used for other contents, 429 too many requests, 503 not available now.
+      headers: {Request-Id: {description: Names the request in the log of the frontend, schema: {type: string}}}
       content: {application/json: {schema: {$ref: "#/components/schemas/Failure"}}}
   schemas:
     APIKey:
@@ -3589,7 +3620,7 @@ components:
     EventFile:
       properties:
         file: {type: string, description: YAML; docs/reference/events.md explains it}
-        spec: {additionalProperties: true, type: object}
+        spec: {$ref: '#/components/schemas/EventSpec'}
         files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its image or its seating plan.'}
       additionalProperties: false
       type: object
@@ -3613,13 +3644,17 @@ components:
         show: {type: string, description: events with the same show are its dates}
         published: {type: boolean}
         shard: {type: integer}
+        status: {type: string, description: 'status is draft, published, or finished if the event is over or cancelled, or has no date and its sale is closed.'}
+        starts_at: {type: string, format: date-time, description: in UTC; absent without a date}
+        day_only: {type: boolean, description: 'the time is to be announced, and the start is the beginning of the day'}
+        time_zone: {type: string, description: of the venue}
       type: object
-      required: [event, name, title, show, published, shard]
+      required: [event, name, title, show, published, shard, status]
       description: EventSummary is an event in a list.
     EventUpdate:
       properties:
         file: {type: string, description: YAML; docs/reference/events.md explains it}
-        spec: {additionalProperties: true, type: object}
+        spec: {$ref: '#/components/schemas/EventSpec'}
         files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its image or its seating plan.'}
         version: {type: integer, description: 'The version that you have read. If the event has another by now, the request is refused with event_changed. For the file of a show, take it from the export or the plan.'}
         confirm: {type: boolean, description: 'allow a change for people who have tickets, which may email them'}
@@ -3775,6 +3810,7 @@ components:
         payment: {type: string}
         attempt: {type: integer}
         promo: {type: string}
+        metadata: {additionalProperties: {type: string}, type: object, description: 'What your programs keep with the purchase. All its orders have the same, and buyers do not see it.'}
         line_items: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
         captured_minor: {type: integer}
         payments: {items: {$ref: '#/components/schemas/OrderPayment'}, type: array, description: 'oldest first, like refunds'}
@@ -4381,6 +4417,13 @@ components:
       type: object
       required: [event, effect, reference]
       description: MarkedRefund is a failed refund that was paid by other means.
+    MetadataUpdate:
+      properties:
+        metadata: {additionalProperties: {type: string}, type: object, description: a key and its new value; an empty value removes the key}
+      additionalProperties: false
+      type: object
+      required: [metadata]
+      description: MetadataUpdate has the keys to set.
     MethodTotal:
       properties:
         by: {type: string, description: 'by is payment (online), cash, card, transfer, invoice, exchange, refund_due, free or complimentary.'}
@@ -4468,6 +4511,7 @@ components:
         payment: {type: string}
         attempt: {type: integer}
         promo: {type: string}
+        metadata: {additionalProperties: {type: string}, type: object, description: 'What your programs keep with the purchase. All its orders have the same, and buyers do not see it.'}
         line_items: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
         captured_minor: {type: integer}
         payments: {items: {$ref: '#/components/schemas/OrderPayment'}, type: array, description: 'oldest first, like refunds'}
@@ -4790,6 +4834,7 @@ components:
         billing: {$ref: '#/components/schemas/Billing'}
         answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
         notes: {items: {$ref: '#/components/schemas/Note'}, type: array}
+        metadata: {additionalProperties: {type: string}, type: object, description: of a purchase}
         campaign: {type: string, description: the UTM parameters of the link by which they came}
         consent: {$ref: '#/components/schemas/Consent', description: to marketing}
         payers: {items: {$ref: '#/components/schemas/Payer'}, type: array, description: from bank statements}
@@ -5763,6 +5808,7 @@ components:
         by: {type: string, description: 'cash, card, invoice or complimentary; or voucher if vouchers pay for everything'}
         paid: {type: boolean, description: the invoice is paid already; otherwise it is open}
         reference: {type: string, description: 'such as an invoice''s number; it is stored permanently, so leave out names'}
+        metadata: {additionalProperties: {type: string}, type: object, description: 'a key and a value to keep with the order, such as crm_id=4711; leave out names'}
         discount_percent: {type: string, description: 'take this percentage off the prices, such as 12.5'}
         discount_minor: {type: integer, description: 'take this amount off the prices together, such as 5.00'}
         promo: {type: string, description: a promo code of the event; it counts as one use}
@@ -6270,7 +6316,7 @@ components:
       properties:
         version: {type: integer, description: 'rises when a field is removed or changes its meaning, but not when one is added'}
         id: {type: string, description: the header webhook-id}
-        type: {type: string, description: '"order." and the topic, such as order.paid'}
+        type: {type: string, description: '"order." and the topic', enum: [order.paid, order.refunded, order.unpaid, order.cancelled, order.disputed, order.reseated, order.exchanged, order.event_cancelled, order.postponed, order.venue_changed, order.event_changed, order.transferred, order.recalled, order.returned, order.return_withdrawn, order.invoiced, order.captured, order.invoice_part_paid, order.invoice_paid, order.payment_corrected, order.add_ons_bought, order.game_cancelled, order.game_detached, order.refund_granted, order.refund_failed, order.refund_retried, order.dispute_inquiry, order.dispute_won, order.dispute_lost, order.details_changed, order.address_changed, order.erased, order.transfer_started, order.transfer_cancelled, order.banned, order.ban_lifted, order.metadata_changed]}
         data: {$ref: '#/components/schemas/OrderChange'}
       type: object
       required: [version, id, type, data]
@@ -6293,3 +6339,479 @@ components:
       type: object
       required: [url]
       description: WebhookUpdate has a webhook's new settings.
+    EventSpec:
+      additionalProperties: false
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: 'Identifies the event in URLs and commands: lower-case letters, digits and dashes. It cannot be changed.', examples: [hamlet-2027-03-12]}
+        title: {$ref: '#/components/schemas/EventSpecstring', description: What buyers read., examples: [Hamlet]}
+        organization: {$ref: '#/components/schemas/EventSpecstring', description: 'The organization that owns the event: its users may see and change it. Without one, only operators may. It cannot be changed.', examples: [stadttheater]}
+        show: {$ref: '#/components/schemas/EventSpecstring', description: 'An organization''s events with the same show are its dates. Write it only for a date that has a file of its own, such as one with its own on-sale. Without it, the show is `name`. It cannot be changed.', examples: [hamlet]}
+        show_title: {$ref: '#/components/schemas/EventSpecstring', description: 'Title of the show, which buyers read after `title`. Like `show`, it is only for a date that has a file of its own.', examples: [Shakespeare season]}
+        description: {$ref: '#/components/schemas/EventSpecstring', description: 'What buyers read about the show. Markdown with paragraphs, headings, lists, emphasis and links; no images and no HTML.', examples: [The *Danish* play.]}
+        description_file: {$ref: '#/components/schemas/EventSpecstring', description: 'Markdown file with the description, which the dates of a show can share. Its name is relative to this file.', examples: [hamlet.md]}
+        image: {$ref: '#/components/schemas/EventSpecImage', description: 'JPEG, PNG or WebP file beside the event file, up to 512 KiB. 1600 × 900 pixels look good everywhere. `event show -o yaml` prints the hash and the size of a stored image instead of a file.', examples: [hamlet.jpg]}
+        venue: {$ref: '#/components/schemas/EventSpecVenue', description: The venue of the event. An event cannot be published without its name and its time zone.}
+        doors: {$ref: '#/components/schemas/EventSpecTime', description: When the doors open., examples: ['2027-03-12 18:45']}
+        starts: {$ref: '#/components/schemas/EventSpecTime', description: 'When the event starts. An event cannot be published without it. With only a day, buyers read "time to be announced".', examples: ['2027-03-12 19:30']}
+        ends: {$ref: '#/components/schemas/EventSpecTime', description: When it ends., examples: ['2027-03-12 22:15']}
+        dates: {items: {$ref: '#/components/schemas/EventSpecDate'}, type: array, description: 'List of the dates of a show, instead of `doors`, `starts` and `ends`. Each is an event with seats and a sale of its own, and the rest of this file describes them all. They share codes, limits per person and one waiting room.'}
+        seasons: {items: {$ref: '#/components/schemas/EventSpecSeason'}, type: array, description: List of the show's season tickets. Each is for the same seat on several dates.}
+        plans: {items: {$ref: '#/components/schemas/EventSpecDatePlan'}, type: array, description: List of the seating plans that dates have instead of `sections`. A date names one in `venue.plan`.}
+        days: {items: {$ref: '#/components/schemas/EventSpecDay'}, type: array, maxItems: 16, description: 'List of the days of a festival, in order, instead of `starts` and `ends`. A ticket enters once on each of its days.'}
+        performers: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: array, description: Who performs., examples: [[Ensemble]]}
+        contact: {$ref: '#/components/schemas/EventSpecContact', description: 'Whom buyers can ask: the organizer''s name and email address.'}
+        embed: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: array, description: 'Up to 16 sites that may show the event''s shop in a frame, or `any`. `https://*.example.org` means all subdomains.', examples: [['https://www.example.org']]}
+        seller: {$ref: '#/components/schemas/EventSpecSeller', description: 'Who sells the tickets, as receipts and credit notes say. A change applies to those that are issued later.'}
+        skip_defaults: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: array, description: 'List of the organization''s defaults that this event does without: `seller`, `tax`, `fees` or `terms`. A new event gets the others, unless this file has `seller`, `checkout.tax`, `checkout.fees` or a question named `terms`.', examples: [[fees]]}
+        currency: {$ref: '#/components/schemas/EventSpecstring', description: 'Currency of all prices: an ISO 4217 code in lower case.', examples: [eur]}
+        rules: {$ref: '#/components/schemas/EventSpecHoldRules', description: Holds and limits.}
+        queue: {$ref: '#/components/schemas/EventSpecQueue', description: 'The waiting room. Buyers who join before the draw get a random position, later ones queue behind them, and only buyers who have been called can hold seats. Without this block there is no waiting room. Without a time, the organizer does that step with `holdfast queue`.'}
+        waitlist: {$ref: '#/components/schemas/EventSpecWaitlist', description: Every event has a waitlist for returned tickets. This block changes its settings.}
+        transfers: {$ref: '#/components/schemas/EventSpecTransfers', description: Whether people can transfer their tickets. Without this block they cannot.}
+        resale: {$ref: '#/components/schemas/EventSpecResale', description: Whether buyers can return single tickets for resale. Without this block they cannot.}
+        exchanges: {$ref: '#/components/schemas/EventSpecExchanges', description: Exchanges and upgrades on the order's page.}
+        vouchers: {$ref: '#/components/schemas/EventSpecVouchers', description: 'Makes the event a [voucher shop](../organizers/vouchers.md). It has no date, fees, tax, promo codes, waiting room, phases, seats, transfers, resale or exchanges.'}
+        personalized: {type: boolean, description: 'Puts a name on each ticket, which the door''s scanner shows for an ID check. Only staff can change it. Such tickets cannot be transferred, and resale is on.', examples: [true]}
+        email_attendees: {type: boolean, description: 'Buyers can enter an email address for each ticket. After the payment that person gets the ticket and holds it, as after a transfer.', examples: [true]}
+        ticket_codes: {$ref: '#/components/schemas/EventSpecTicketCodes', description: When holders get the codes of their tickets. Without this block they get them at once.}
+        price_types: {items: {$ref: '#/components/schemas/EventSpecPriceType'}, type: array, description: 'List of prices for different people, such as adult and child. Buyers choose one for each seat. The first type is the default. Without this list each tier has one price.'}
+        show_stock: {type: boolean, description: 'Show buyers exactly how many tickets are left, on the pages and in their API. Without it, they learn only whether few are.', examples: [true]}
+        tiers: {items: {$ref: '#/components/schemas/EventSpecTier'}, type: array, description: List of price categories. One with a `quantity` is a ticket type.}
+        price_classes: {items: {$ref: '#/components/schemas/EventSpecPriceClass'}, type: array, maxItems: 16, description: 'List of the price classes of a show with dates. A date names one in `price_class`, and then has its prices.'}
+        sections: {items: {$ref: '#/components/schemas/EventSpecSection'}, type: array, description: 'List of the parts of the venue, unless `venue.plan` has them. Each has rows of numbered seats, or is general admission.'}
+        shapes: {items: {$ref: '#/components/schemas/EventSpecShape'}, type: array, description: 'List of areas in the drawing of the venue that are no seats, such as the stage.'}
+        accessible: {$ref: '#/components/schemas/EventSpecAccessible', description: How wheelchair spaces and companion seats are sold. Buyers who need them tick a box; a code or proof is not necessary.}
+        allocations: {items: {$ref: '#/components/schemas/EventSpecAllocation'}, type: array, description: List of seats that are not on public sale.}
+        phases: {items: {$ref: '#/components/schemas/EventSpecPhase'}, type: array, description: 'List of the parts of the sale, in order: who may buy what, and when. They open and close by themselves, and nothing is on sale between them. Without phases there is one sale for everyone.'}
+        add_ons: {items: {$ref: '#/components/schemas/EventSpecAddOn'}, type: array, description: 'List of things without a seat that buyers can add to their tickets, such as parking. They are reserved, paid and refunded with the seats. Tax, percentage fees and discounts apply to them; fees and limits per seat do not.'}
+        entrances: {items: {$ref: '#/components/schemas/EventSpecEntrance'}, type: array, maxItems: 32, description: 'List of the doors that scanners can be set to. Without it, door staff type any name.'}
+        door_staff: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: array, maxItems: 200, description: 'Email addresses of the team members with the role check-in who may scan here and see the guest list. Without it, all may.', examples: [[steward@example.org]]}
+        questions: {items: {$ref: '#/components/schemas/EventSpecQuestion'}, type: array, description: List of fields that buyers fill in at the checkout. The answers are encrypted and erased with the buyer's name.}
+        checkout: {$ref: '#/components/schemas/EventSpecCheckout', description: How buyers pay. Without this block the event cannot be paid for on holdfast's pages. A free event needs none.}
+        notify: {type: boolean, description: 'Has no effect: webhooks get the orders of every event.', examples: [true]}
+      required: [name, currency, tiers]
+      title: Event
+      type: object
+    EventSpecAccessible:
+      properties:
+        release: {enum: [house, section, tier, never], description: 'Others can buy these seats when all other seats are sold: in the house, in the section, or in the price category. Seats that are blocked or kept back in an allocation do not count.', examples: [section]}
+        per_order: {type: integer, maximum: 64, minimum: 1, description: 'How many wheelchair spaces an order may have. It may have three companion seats for each, and none without one.', examples: [1]}
+      additionalProperties: false
+      type: object
+    EventSpecAddOn:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: What buyers read. No tier or section may have the same name., examples: [Parking]}
+        id: {$ref: '#/components/schemas/EventSpecstring', description: 'Keeps its sales with it when `name` changes. Without it, a new name is a new entry.', examples: [parking]}
+        price: {$ref: '#/components/schemas/EventSpecPrice', description: Price of one., examples: ["8.00"]}
+        stock: {type: integer, maximum: 2097152, minimum: 1, description: How many there are for all orders together., examples: [150]}
+        per_order: {type: integer, maximum: 63, minimum: 1, description: How many an order may have., examples: [1]}
+        days: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: array, description: It is valid once on each of these days. Without them it is good once in all., examples: [[Friday, Saturday]]}
+      additionalProperties: false
+      type: object
+      required: [name, price, stock]
+    EventSpecAllocation:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: Name of the allocation., examples: [sponsor]}
+        id: {$ref: '#/components/schemas/EventSpecstring', description: 'Keeps its seats and access codes with it when `name` changes. Without it, a new name is a new entry.', examples: [sponsor]}
+        owner: {$ref: '#/components/schemas/EventSpecstring', description: Who sells or uses the seats., examples: [ACME]}
+        release: {$ref: '#/components/schemas/EventSpecTime', description: 'When the seats that are left go on general sale: a fixed time, or one such as `2d before start`.', examples: ['2027-03-01 12:00']}
+        seats: {items: {$ref: '#/components/schemas/EventSpecAllocationSeats'}, type: array, description: List of its seats.}
+      additionalProperties: false
+      type: object
+      required: [name]
+    EventSpecAllocationSeats:
+      allOf: [{oneOf: [{required: [section]}, {required: [sections]}]}]
+      properties:
+        section: {$ref: '#/components/schemas/EventSpecstring', description: Name of a section., examples: [Stalls]}
+        sections: {$ref: '#/components/schemas/EventSpecstring', description: 'Several sections, instead of `section`.', examples: [101-103]}
+        rows: {$ref: '#/components/schemas/EventSpecstring', description: 'Labels of rows. Without it, all rows.', examples: [A-C]}
+        seats: {$ref: '#/components/schemas/EventSpecLabels', description: 'Labels of seats in each of the rows. Without it, all seats.', examples: ['1-10, 15']}
+        quantity: {type: integer, maximum: 2097152, minimum: 0, description: 'For general admission, instead of `rows` and `seats`: how many tickets, including those that are issued. For a date, it replaces the show''s quantity.', examples: [200]}
+        units: {$ref: '#/components/schemas/EventSpecstring', description: 'Instead of `quantity`: the numbers of the tickets in a new event, counted from 1. Later, only their quantity counts.', examples: [1-200]}
+      additionalProperties: false
+      type: object
+    EventSpecAudience: {items: {type: string}, type: [string, array]}
+    EventSpecBallot:
+      properties:
+        closes: {$ref: '#/components/schemas/EventSpecTime', description: When the last entry is taken. Entries begin when the phase opens., examples: ['2027-01-13 22:00']}
+        draw_after: {$ref: '#/components/schemas/EventSpecPeriod', description: 'Time between the close and the draw, in which anyone can note the record''s digest. At most `1h`, and it can be `0`.', examples: [10m]}
+        beacon: {$ref: '#/components/schemas/EventSpecBallotBeacon', description: 'Public randomness for the draw: `quicknet`, also written `{network: quicknet}` as for the queue, or `none`. The draw waits for it without a fallback. With `none`, nobody can check that the order is random.', examples: [quicknet]}
+        pay_within: {$ref: '#/components/schemas/EventSpecPeriod', description: 'How long a winner has to pay, from their email on. At most `14d`.', examples: [3d]}
+      additionalProperties: false
+      type: object
+      required: [closes]
+    EventSpecBallotBeacon:
+      else: {enum: [quicknet, none]}
+      if: {type: object}
+      then:
+        additionalProperties: false
+        properties:
+          network: {enum: [quicknet]}
+        required: [network]
+    EventSpecBeacon:
+      properties:
+        network: {enum: [quicknet, none], description: 'The network of drand that publishes the random values, every three seconds. With `none`, visitors must trust the operator.', examples: [quicknet]}
+        fallback: {$ref: '#/components/schemas/EventSpecDuration', description: After this time the draw proceeds without a missing round., examples: [10m]}
+      additionalProperties: false
+      type: object
+      required: [network]
+    EventSpecCheckout:
+      properties:
+        mode: {enum: [test, live], description: Whether payments are real. It cannot be changed after the sale has opened., examples: [live]}
+        account: {$ref: '#/components/schemas/EventSpecstring', description: Account of the payment keys that the frontends have. `acct_sandbox` is the account of the test provider., examples: [acct_1PqrStUvWxYz]}
+        methods: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: array, description: 'The payment methods that buyers are offered, by Stripe''s names. Only those of the account count.', examples: [[card, paypal]]}
+        fees: {$ref: '#/components/schemas/EventSpecFees', description: Fees that buyers pay in addition to the prices.}
+        tax: {$ref: '#/components/schemas/EventSpecTax', description: Tax on prices and fees.}
+        least: {$ref: '#/components/schemas/EventSpecPrice', description: Smallest total that the provider charges., examples: ["0.50"]}
+        pay_again: {$ref: '#/components/schemas/EventSpecDuration', description: How long the buyer of an unpaid order can pay again., examples: [24h]}
+        at_once: {$ref: '#/components/schemas/EventSpecDuration', description: How long a payment may take with payment methods that charge at once., examples: [30m]}
+        invoices: {type: boolean, description: The organizer can sell by invoice., examples: [true]}
+        bank_transfer: {type: boolean, description: 'Buyers can pay by bank transfer. It needs an IBAN in `seller.pay_to`, and the account''s holder as `seller.name`.', examples: [true]}
+        bank_transfer_days: {type: integer, maximum: 255, minimum: 1, description: 'How many working days the money of a bank transfer has to arrive, at most 15.', examples: [3]}
+        donations: {$ref: '#/components/schemas/EventSpecDonations', description: Lets buyers add a donation to their order.}
+        promos: {items: {$ref: '#/components/schemas/EventSpecPromo'}, type: array, description: List of promotion codes.}
+      additionalProperties: false
+      type: object
+      required: [mode, account]
+    EventSpecContact:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: Name of the organizer., examples: [Stadttheater]}
+        email: {$ref: '#/components/schemas/EventSpecstring', description: Email address for questions., examples: [tickets@example.org]}
+      additionalProperties: false
+      type: object
+    EventSpecCountOrNone: {anyOf: [{const: none}, {maximum: 65535, minimum: 0, type: integer}]}
+    EventSpecDate:
+      properties:
+        starts: {$ref: '#/components/schemas/EventSpecTime', description: 'When this date starts. With only a day, such as 2027-03-12, buyers read "time to be announced".', examples: ['2027-03-12 19:30']}
+        doors: {$ref: '#/components/schemas/EventSpecTime', description: When its doors open., examples: ['2027-03-12 18:45']}
+        ends: {$ref: '#/components/schemas/EventSpecTime', description: When it ends., examples: ['2027-03-12 22:15']}
+        name: {$ref: '#/components/schemas/EventSpecstring', description: 'Identifies this date in URLs and commands. Without it, a date that exists is recognized by its start, and a new one is named after the show, its start and any city of its own. So write it to change the start.', examples: [hamlet-premiere]}
+        title: {$ref: '#/components/schemas/EventSpecstring', description: 'What buyers read first, such as the opponent. The show''s title follows it.', examples: [Opening night]}
+        description: {$ref: '#/components/schemas/EventSpecstring', description: 'What buyers read about this date, before the show''s description. Markdown.', examples: [With a talk by the director.]}
+        image: {$ref: '#/components/schemas/EventSpecImage', description: Another image than the show's., examples: [premiere.jpg]}
+        venue: {$ref: '#/components/schemas/EventSpecVenue', description: 'Another venue than the show''s. Without `time_zone` or `plan`, it has the show''s.'}
+        price_class: {$ref: '#/components/schemas/EventSpecstring', description: One of the show's `price_classes`. The date's own prices replace those of its class., examples: [Top game]}
+        prices: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object, description: 'Other prices than the show''s, by the names of its tiers. Such a tier has none of the show''s early prices. A price type keeps its price, unless a concession would then cost more than this one, or a surcharge less.', examples: [{Stalls: "59.00"}]}
+        type_prices: {additionalProperties: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object}, type: object, description: 'Prices of price types for the whole sale, by the name of the type and then that of the tier.', examples: [{child: {Stalls: "29.00"}}]}
+        early_prices: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object, description: 'Prices that apply while a tier''s `steps` last, by its name.', examples: [{Stalls: "49.00"}]}
+        add_on_prices: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object, description: 'Other prices of add-ons, by their names.', examples: [{Parking: "12.00"}]}
+        tax: {$ref: '#/components/schemas/EventSpecDateTax', description: Other tax rates than the show's. Whether prices include the tax is the same for all dates.}
+        on_sale: {$ref: '#/components/schemas/EventSpecTime', description: 'When this date goes on sale to everyone. Presales and waiting rooms keep their distance from it. If the show has no schedule, the date gets one phase.', examples: ['2027-01-15 10:00']}
+        door_staff: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: array, maxItems: 200, description: Other door staff than the show's., examples: [[steward@example.org]]}
+        allocations: {items: {$ref: '#/components/schemas/EventSpecDateAllocation'}, type: array, description: List of further seats that are not on public sale on this date.}
+      additionalProperties: false
+      type: object
+      required: [starts]
+    EventSpecDateAllocation:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: 'Name of one of the show''s allocations. For a date, `public` puts seats of those on public sale.', examples: [sponsor]}
+        seats: {items: {$ref: '#/components/schemas/EventSpecAllocationSeats'}, type: array, description: 'List of the seats, written as in the show''s allocations.'}
+      additionalProperties: false
+      type: object
+      required: [name]
+    EventSpecDatePlan:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: What dates call it., examples: [Open-air stage]}
+        sections: {items: {$ref: '#/components/schemas/EventSpecSection'}, type: array, description: 'List of its parts, like `sections` of the event.'}
+        shapes: {items: {$ref: '#/components/schemas/EventSpecShape'}, type: array, description: List of areas that are no seats.}
+        allocations: {items: {$ref: '#/components/schemas/EventSpecDateAllocation'}, type: array, description: List of the seats that the show's allocations have in this plan.}
+      additionalProperties: false
+      type: object
+      required: [name, sections]
+    EventSpecDateTax:
+      properties:
+        percent: {$ref: '#/components/schemas/EventSpecPercent', description: Rate of the tax on tickets., examples: ["9"]}
+        fees: {$ref: '#/components/schemas/EventSpecPercent', description: Rate of the tax on fees., examples: ["21"]}
+        add_ons: {$ref: '#/components/schemas/EventSpecPercent', description: Rate of the tax on add-ons., examples: ["21"]}
+      additionalProperties: false
+      type: object
+      required: [percent]
+    EventSpecDay:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: What buyers read., examples: [Friday]}
+        id: {$ref: '#/components/schemas/EventSpecstring', description: Says which day this is when `name` changes. By default it is the day's first name., examples: [Friday]}
+        starts: {$ref: '#/components/schemas/EventSpecTime', description: When it starts., examples: ['2027-07-02 14:00']}
+        ends: {$ref: '#/components/schemas/EventSpecTime', description: 'When it ends, which may be after midnight. From then on, the doors count for the next day.', examples: ['2027-07-03 03:00']}
+        capacity: {type: integer, maximum: 2097152, minimum: 1, description: 'How many tickets can be for this day, passes included. Only an event without numbered seats can have it.', examples: [5000]}
+      additionalProperties: false
+      type: object
+      required: [name, starts, ends]
+    EventSpecDonations:
+      properties:
+        max: {$ref: '#/components/schemas/EventSpecPrice', description: The largest donation of one order., examples: ["500.00"]}
+        purpose: {$ref: '#/components/schemas/EventSpecstring', description: One line that tells buyers what they give for., examples: [For our youth theatre]}
+      additionalProperties: false
+      type: object
+      required: [max]
+    EventSpecDuration: {format: time-span, type: [string, number]}
+    EventSpecDurationOrNone: {anyOf: [{const: none}, {$ref: '#/components/schemas/EventSpecDuration'}]}
+    EventSpecEntrance:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: 'What door staff choose, of at most 32 characters.', examples: [Car park]}
+        id: {$ref: '#/components/schemas/EventSpecstring', description: Keeps its scanners with it when `name` changes. By default it is the entrance's first name., examples: [Car park]}
+        admits: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: array, description: 'The tiers and add-ons that it takes, and no others. Without them it takes every ticket, and no add-on.', examples: [[Parking]]}
+      additionalProperties: false
+      type: object
+      required: [name]
+    EventSpecExchanges:
+      properties:
+        enabled: {type: boolean, description: 'Let buyers upgrade a ticket, or exchange it for another day or date. They pay the difference, or get it back.', examples: [true]}
+        until_hours_before: {type: integer, maximum: 8760, minimum: 1, description: Tickets can be exchanged until this many hours before their start., examples: [48]}
+      additionalProperties: false
+      type: object
+    EventSpecFees:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: 'What the fees are for, as buyers read it.', examples: [Booking fee]}
+        per_seat: {$ref: '#/components/schemas/EventSpecPrice', description: For each seat that is not free., examples: ["1.50"]}
+        per_order: {$ref: '#/components/schemas/EventSpecPrice', description: For each order., examples: ["2.00"]}
+        percent: {$ref: '#/components/schemas/EventSpecPercent', description: Of the price of the seats after the discount., examples: ["2.5"]}
+        keep: {type: boolean, description: Refunds at the buyer's request do not include the fees., examples: [true]}
+      additionalProperties: false
+      type: object
+    EventSpecHoldRules:
+      properties:
+        hold_ttl: {$ref: '#/components/schemas/EventSpecDuration', description: How long a hold lasts., examples: [5m]}
+        pay_window: {$ref: '#/components/schemas/EventSpecDuration', description: How long a payment may take., examples: [10m]}
+        extension: {$ref: '#/components/schemas/EventSpecDurationOrNone', description: 'How much time a buyer gets who asks for more, once for each hold, or `none`.', examples: [2m]}
+        cool_down: {$ref: '#/components/schemas/EventSpecDurationOrNone', description: 'How long buyers must wait after they let a hold expire, or `none`.', examples: [30s]}
+        seats_per_hold: {type: integer, maximum: 64, minimum: 1, description: 'Largest hold, and so the largest order.', examples: [6]}
+        seats_per_buyer: {$ref: '#/components/schemas/EventSpecCountOrNone', description: 'The limit per person, or `none`: how many tickets one buyer, one mailbox and one card may have, on all dates of the show together.', examples: [8]}
+        no_orphans: {type: boolean, description: 'Refuse a choice that leaves a single available seat, if another choice would not.', examples: [true]}
+        many_open_holds: {type: boolean, description: Allow several open holds per buyer., examples: [true]}
+      additionalProperties: false
+      type: object
+    EventSpecImage:
+      properties:
+        sha256: {$ref: '#/components/schemas/EventSpecstring', description: Hash of an image that the organization has uploaded.}
+        width: {type: integer, maximum: 6000, minimum: 1, description: Its width in pixels.}
+        height: {type: integer, maximum: 6000, minimum: 1, description: Its height in pixels.}
+      additionalProperties: false
+      type: [object, string]
+    EventSpecLabels: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: [string, number, array]}
+    EventSpecPercent: {format: percentage, type: [string, number]}
+    EventSpecPeriod: {format: period, type: [string, number]}
+    EventSpecPhase:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: What buyers read., examples: [Members' presale]}
+        id: {$ref: '#/components/schemas/EventSpecstring', description: 'Keeps its access codes with it when `name` changes. Without it, a new name is a new entry.', examples: [presale]}
+        opens: {$ref: '#/components/schemas/EventSpecTime', description: 'When the sale opens for this phase: a fixed time, or one that moves with the date, such as `30d before start`.', examples: ['2027-01-12 10:00']}
+        closes: {$ref: '#/components/schemas/EventSpecTime', description: 'When it closes, such as `1h before start`. Without it, when the next phase or its waiting room opens.', examples: ['2027-01-14 22:00']}
+        audience: {$ref: '#/components/schemas/EventSpecAudience', description: 'Who may buy: `everyone`, `codes` for buyers with an access code (see `holdfast code`), `attendees` of earlier events, or a list of email addresses. For the last two, set the queue''s `identity: link`.', examples: [codes]}
+        attended_before: {$ref: '#/components/schemas/EventSpecstring', description: 'For `audience: attendees`: buyers must have been to one of the organization''s events before this day.', examples: ["2027-01-01"]}
+        allocations: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: array, description: Names of the allocations that are on sale. `public` are the seats that are in no allocation., examples: [[public, members]]}
+        seats_per_order: {type: integer, maximum: 64, minimum: 1, description: 'Largest order, instead of `rules.seats_per_hold`.', examples: [4]}
+        seats_per_person: {type: integer, maximum: 65535, minimum: 1, description: 'How many seats of the event one buyer may have, earlier phases included, instead of `rules.seats_per_buyer`.', examples: [4]}
+        waiting_room: {type: boolean, description: 'Buyers wait in a queue of this phase, by the rules in `queue`. The order is drawn when the phase opens.', examples: [true]}
+        join_before: {$ref: '#/components/schemas/EventSpecDuration', description: How long before the phase opens buyers can join its waiting room., examples: [1h]}
+        ballot: {$ref: '#/components/schemas/EventSpecBallot', description: 'Makes the phase a ballot: visitors enter a wish, and a draw gives out the seats. It then has no waiting room.'}
+      additionalProperties: false
+      type: object
+      required: [name, opens]
+    EventSpecPoint: {items: {type: number}, maxItems: 2, minItems: 2, type: array}
+    EventSpecPositions: {if: {type: string}, items: {$ref: '#/components/schemas/EventSpecPoint'}, then: {format: positions}, type: [array, string]}
+    EventSpecPrice: {minLength: 1, type: [string, number]}
+    EventSpecPriceClass:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: 'Name of the price class. Reports show it, and buyers do not see it.', examples: [Top game]}
+        prices: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object, description: 'Other prices than the show''s, as in a date''s `prices`.', examples: [{Stalls: "59.00"}]}
+        type_prices: {additionalProperties: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object}, type: object, description: 'Prices of price types, as in a date''s `type_prices`.', examples: [{child: {Stalls: "29.00"}}]}
+        early_prices: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object, description: 'Early prices, as in a date''s `early_prices`.', examples: [{Stalls: "49.00"}]}
+        add_on_prices: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object, description: 'Other prices of add-ons, by their names.', examples: [{Parking: "12.00"}]}
+      additionalProperties: false
+      type: object
+      required: [name]
+    EventSpecPriceStep:
+      anyOf: [{required: [seats], title: seats}, {required: [until], title: until}]
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: Name of the step., examples: [Early bird]}
+        price: {$ref: '#/components/schemas/EventSpecPrice', description: Price of a seat., examples: ["39.00"]}
+        prices: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object, description: 'Prices of the other price types, as in the tier.', examples: [{child: "15.00"}]}
+        until: {$ref: '#/components/schemas/EventSpecTime', description: 'When the step ends: a fixed time, or one such as `14d before start`.', examples: ['2027-01-31 23:59']}
+        seats: {type: integer, maximum: 2097152, minimum: 1, description: 'The step ends when this many seats of the tier are reserved or sold. In the order that reaches the number, further seats have the next price.', examples: [200]}
+      additionalProperties: false
+      type: object
+      required: [name, price]
+    EventSpecPriceType:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: Name of the price type., examples: [child]}
+        id: {$ref: '#/components/schemas/EventSpecstring', description: 'Keeps its tickets and access codes with it when `name` changes. Without it, a new name is a new entry.', examples: [child]}
+        per_order: {type: integer, maximum: 64, minimum: 1, description: How many tickets of this type an order may have. The first type has no limit., examples: [4]}
+        needs_code: {type: boolean, description: 'Only for buyers with an access code for this type: see `holdfast code create --price-type`.', examples: [true]}
+      additionalProperties: false
+      type: object
+      required: [name]
+    EventSpecPromo:
+      allOf: [{oneOf: [{required: [code]}, {required: [hash]}]}, {oneOf: [{required: [percent]}, {required: [amount]}]}]
+      properties:
+        code: {$ref: '#/components/schemas/EventSpecstring', description: 'What buyers type. Upper and lower case, spaces and dashes do not matter.', examples: [EARLY]}
+        hash: {$ref: '#/components/schemas/EventSpecstring', description: 'Hash of a code, instead of `code`. The cluster stores only the hash.', examples: [promo_26405f6304ffa249e35dbd5069691c79]}
+        percent: {$ref: '#/components/schemas/EventSpecPercent', description: Discount on the seats., examples: ["10"]}
+        amount: {$ref: '#/components/schemas/EventSpecPrice', description: 'Discount on the order, instead of `percent`.', examples: ["5.00"]}
+        uses: {type: integer, maximum: 4294967295, minimum: 1, description: How many orders can use it., examples: [100]}
+      additionalProperties: false
+      type: object
+    EventSpecQuestion:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: 'Names the answers in the API and in reports: lower-case letters, digits and dashes.', examples: [guest]}
+        id: {$ref: '#/components/schemas/EventSpecstring', description: 'Keeps its answers with it when `name` changes. Without it, a new name is a new entry.', examples: [guest]}
+        label: {$ref: '#/components/schemas/EventSpecstring', description: What buyers read., examples: [Name of the guest]}
+        type: {enum: [text, choice, consent, marketing], description: '`text` is one line, `choice` is one of `choices`, and `consent` is a box to tick. `marketing` is such a box for your mailing list, whose wording and time are kept. Default: text.', examples: [choice]}
+        per: {enum: [order, ticket], description: 'Whether it is asked once for the `order`, or for each `ticket`. Tickets show their answers. Default: order.', examples: [ticket]}
+        required: {type: boolean, description: 'Buyers cannot pay without an answer, or without their consent.', examples: [true]}
+        choices: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: array, description: The possible answers of a choice., examples: [[Fish, Vegetarian]]}
+        url: {$ref: '#/components/schemas/EventSpecstring', description: 'Page with more, such as the terms to which buyers consent.', examples: ['https://example.org/terms']}
+      additionalProperties: false
+      type: object
+      required: [name, label]
+    EventSpecQueue:
+      properties:
+        enabled: {type: boolean, description: 'With `false` there is no waiting room, and the block has only a challenge for the waitlist and for free tickets.', examples: [false]}
+        opens: {$ref: '#/components/schemas/EventSpecTime', description: When buyers can join., examples: ['2026-11-27 09:00']}
+        draw: {$ref: '#/components/schemas/EventSpecTime', description: End of the time to join before the draw., examples: ['2026-11-27 09:55']}
+        sale: {$ref: '#/components/schemas/EventSpecTime', description: When the sale opens and the first buyers are called., examples: ['2026-11-27 10:00']}
+        ceiling: {type: integer, maximum: 1048576, minimum: 1, description: Sessions at a time., examples: [2000]}
+        rate: {type: integer, maximum: 1048576, minimum: 1, description: 'Buyers called per second, at most.', examples: [100]}
+        session: {$ref: '#/components/schemas/EventSpecDuration', description: Length of a session., examples: [15m]}
+        idle: {$ref: '#/components/schemas/EventSpecDuration', description: 'A session ends after this time without activity, such as using the seat map.', examples: [4m]}
+        call: {$ref: '#/components/schemas/EventSpecDuration', description: How long a called buyer may take to come., examples: [2m]}
+        offer: {$ref: '#/components/schemas/EventSpecDuration', description: How long returned tickets are held for a buyer of the waitlist who gave no email address., examples: [10m]}
+        identity: {enum: [anonymous, link, oidc, assertion], description: 'How buyers prove who they are: not at all, with a link in an email, with an account at a provider, or with an account of the shop that embeds the waiting room.', examples: [link]}
+        challenge: {enum: [none, work, captcha], description: 'What slows down bots. It guards the waiting room, ballots, the waitlist, free tickets, and emails to addresses that are not confirmed.', examples: [work]}
+        work_bits: {type: integer, maximum: 32, minimum: 1, description: 'Difficulty of `challenge: work`. Each bit doubles the time.', examples: [18]}
+        unweighted: {type: boolean, description: 'Give every entry of a waiting room or a ballot the same chance, however many come from its network, and let one network hold any number of tickets. Use it only if most buyers share a few addresses.', examples: [true]}
+        beacon: {$ref: '#/components/schemas/EventSpecBeacon', description: 'Public randomness that is unknown before the draw. Without this block, a live site uses drand if it reaches it, and waits at most 10 seconds for it.'}
+      additionalProperties: false
+      type: object
+    EventSpecResale:
+      properties:
+        enabled: {type: boolean, description: Let buyers return single tickets. They are refunded when their seats are sold again., examples: [true]}
+        until_hours_before: {type: integer, maximum: 8760, minimum: 1, description: Tickets can be returned until this many hours before the start., examples: [24]}
+      additionalProperties: false
+      type: object
+    EventSpecRow:
+      allOf: [{oneOf: [{required: [row]}, {required: [rows]}]}]
+      properties:
+        row: {$ref: '#/components/schemas/EventSpecstring', description: 'Label of one row, as it is written. With the label and tier of the row before, it continues that row after an aisle. A label with a word of its own, such as `Table 7` or `Box A`, is printed without "row".', examples: [A]}
+        rows: {$ref: '#/components/schemas/EventSpecstring', description: 'Several equal rows, instead of `row`.', examples: ['A-C, AA']}
+        seats: {$ref: '#/components/schemas/EventSpecLabels', description: 'Number of seats, or their labels in order: `5-22`, or `19-1 odd, 12A | 2-20 even`, where `|` is an aisle. A list has every label as it is written: `[P1, 1-a]`.', examples: ['1-11, 13-19 odd']}
+        tier: {$ref: '#/components/schemas/EventSpecstring', description: 'Price category, if it is not that of the section.', examples: [Back rows]}
+        seat_tiers: {additionalProperties: {$ref: '#/components/schemas/EventSpecLabels'}, type: object, description: 'Price categories of single seats, each with the labels of its seats.', examples: [{Restricted view: '1, 24'}]}
+        wheelchair: {$ref: '#/components/schemas/EventSpecLabels', description: Labels of the wheelchair spaces., examples: ['1, 5']}
+        companion: {$ref: '#/components/schemas/EventSpecLabels', description: Labels of the seats beside them for the people who come along. Each space should have three., examples: ['2-4, 6-8']}
+        restricted_view: {$ref: '#/components/schemas/EventSpecLabels', description: Labels of the seats from which a part of the stage cannot be seen. Buyers are told before they pay., examples: ['1, 24']}
+        blocked: {$ref: '#/components/schemas/EventSpecLabels', description: 'Labels of the seats that are blocked on every date with this plan, also on later ones. A date can still unblock them.', examples: [11-12]}
+        positions: {$ref: '#/components/schemas/EventSpecPositions', description: 'Position of each seat in the drawing of the venue, or of the first and the last seat of a straight row. A list of points, or a text such as `0,100 25,102 50,103`.', examples: [[[0, 100], [575, 100]]]}
+      additionalProperties: false
+      type: object
+      required: [seats]
+    EventSpecRows: {items: {anyOf: [{type: string}, {$ref: '#/components/schemas/EventSpecRow'}]}, type: [array, string]}
+    EventSpecSeason:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: Identifies the season in URLs and commands., examples: [wolves-season-2027]}
+        title: {$ref: '#/components/schemas/EventSpecstring', description: What buyers read., examples: [Season ticket 2027/28]}
+        description: {$ref: '#/components/schemas/EventSpecstring', description: 'What buyers read about it, above the show''s description. Markdown.', examples: [Your seat at all home games.]}
+        games: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: array, maxItems: 128, description: 'Names of its dates, which need the same seating plan. A date that is added later is included at no charge.', examples: [[wolves-bears, wolves-foxes]]}
+        prices: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object, description: The price of each tier for all games together. A latecomer pays the part for the games that have not begun., examples: [{Stalls: "390.00"}]}
+        type_prices: {additionalProperties: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object}, type: object, description: 'Prices of price types, by the name of the type and then that of the tier. The others cost the normal price.', examples: [{child: {Stalls: "190.00"}}]}
+        add_on_prices: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object, description: 'The add-ons that are sold with the season, and their prices.', examples: [{Parking: "90.00"}]}
+        allocation: {$ref: '#/components/schemas/EventSpecstring', description: 'One of the show''s allocations. The season sells only its seats, so single tickets cannot take them. Without it, one single ticket takes its seat out of the season.', examples: [Season seats]}
+        on_sale: {$ref: '#/components/schemas/EventSpecTime', description: When the season goes on sale to everyone. The show's phases do not apply to it., examples: ['2027-06-01 10:00']}
+        phases: {items: {$ref: '#/components/schemas/EventSpecPhase'}, type: array, description: 'List of the parts of its sale, written as the show''s `phases`, with fixed times.'}
+        seats_per_buyer: {type: integer, maximum: 65535, minimum: 1, description: How many of its tickets one person may have. Single tickets do not count., examples: [4]}
+      additionalProperties: false
+      type: object
+      required: [name, prices]
+    EventSpecSection:
+      allOf: [{oneOf: [{required: [name]}, {required: [names]}]}]
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: Name of the section., examples: [Stalls]}
+        id: {$ref: '#/components/schemas/EventSpecstring', description: Keeps its tickets with it when `name` changes. By default it is the section's first name., examples: [Stalls]}
+        names: {$ref: '#/components/schemas/EventSpecstring', description: 'Several equal sections, instead of `name`.', examples: ['101-103, 115-117']}
+        tier: {$ref: '#/components/schemas/EventSpecstring', description: Price category of its seats., examples: [Stalls]}
+        rows: {$ref: '#/components/schemas/EventSpecRows', description: 'Rows, the best first: a short form, or a list of short forms and of fields. `A-C x 18, D-F x 5-22` has 18 seats in each of the rows A to C, and the seats 5 to 22 in each of the rows D to F.', examples: [A-Z x 24]}
+        at: {$ref: '#/components/schemas/EventSpecPoint', description: 'Where the section is in the drawing of the venue: x and y of the middle of its first row. The other rows follow behind it. The stage is at the top, and neighbouring seats are 25 apart. With `names`, each further section is on the audience''s right of the one before. Without positions, holdfast draws a schematic seating plan.', examples: [[400, 100]]}
+        turn: {type: number, description: 'Turns the section around this point, in degrees clockwise.', examples: [-15]}
+        radius: {type: number, maximum: 1000000, minimum: 0, description: Bends the rows around a point that is this far in front of the first row., examples: [900]}
+        capacity: {type: integer, maximum: 2097152, minimum: 1, description: 'Number of tickets for general admission, instead of `rows`.', examples: [3600]}
+        whole: {type: boolean, description: 'Sells its seats only all together, as for a box or a table.', examples: [true]}
+      additionalProperties: false
+      type: object
+      required: [tier]
+    EventSpecSeller:
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: Its legal name., examples: [Stadttheater GmbH]}
+        address: {$ref: '#/components/schemas/EventSpecstring', description: 'Its postal address, in one line.', examples: ['Theaterplatz 1, 12345 Neustadt']}
+        tax_id: {$ref: '#/components/schemas/EventSpecstring', description: Its VAT number or tax number., examples: [DE123456789]}
+        pay_to: {$ref: '#/components/schemas/EventSpecstring', description: 'Where invoices are paid, in one line. An IBAN must match its check digits.', examples: [IBAN DE02 1203 0000 0000 2020 51]}
+        invoice_days: {type: integer, maximum: 255, minimum: 1, description: How many days after its sale an invoice is due., examples: [30]}
+        invoice_years: {type: integer, maximum: 255, minimum: 1, description: 'For how many years the law makes you keep invoices, counted from the end of the year of their issue. For so long, they keep their addressee when the buyer is erased.', examples: [8]}
+      additionalProperties: false
+      type: object
+    EventSpecShape:
+      properties:
+        text: {$ref: '#/components/schemas/EventSpecstring', description: What is written in it. The name of a general-admission section shows where that section is., examples: [Stage]}
+        points: {items: {$ref: '#/components/schemas/EventSpecPoint'}, type: array, maxItems: 255, minItems: 1, description: 'Corners of its outline, or two opposite corners of a rectangle.', examples: [[[200, 0], [600, 60]]]}
+      additionalProperties: false
+      type: object
+      required: [points]
+    EventSpecTax:
+      properties:
+        percent: {$ref: '#/components/schemas/EventSpecPercent', description: 'Rate of the tax on tickets. Write 0 if you charge none: a live sale needs a rate.', examples: ["19"]}
+        fees: {$ref: '#/components/schemas/EventSpecPercent', description: Rate of the tax on fees., examples: ["19"]}
+        add_ons: {$ref: '#/components/schemas/EventSpecPercent', description: Rate of the tax on add-ons., examples: ["19"]}
+        included: {type: boolean, description: Prices and fees include the tax., examples: [true]}
+      additionalProperties: false
+      type: object
+      required: [percent]
+    EventSpecTicketCodes:
+      properties:
+        from_hours_before: {type: integer, maximum: 8760, minimum: 1, description: 'Pages, PDFs, wallet passes, emails and the API have no codes until this many hours before the start, or until the doors open. A tout then has nothing to deliver.', examples: [3]}
+      additionalProperties: false
+      type: object
+    EventSpecTier:
+      allOf: [{oneOf: [{required: [price]}, {required: [price_minor]}]}]
+      properties:
+        name: {$ref: '#/components/schemas/EventSpecstring', description: Name of the price category., examples: [Stalls]}
+        id: {$ref: '#/components/schemas/EventSpecstring', description: 'Keeps its tickets with it when `name` changes. Without it, a new name is a new entry.', examples: [stalls]}
+        description: {$ref: '#/components/schemas/EventSpecstring', description: 'One line about it, such as what a package includes. Buyers read it beside the price and on their tickets.', examples: [Entry on all three days]}
+        days: {items: {$ref: '#/components/schemas/EventSpecstring'}, type: array, description: 'The days that its tickets are for, or `[all]`. Each ticket counts against the capacity of each of them.', examples: [[Saturday, Sunday]]}
+        quantity: {type: integer, maximum: 2097152, minimum: 1, description: 'How many tickets there are, for a ticket type without seats. It then needs no section. At a festival whose days have a capacity, leave it out to sell as many as the days allow.', examples: [500]}
+        per_person: {type: integer, maximum: 64, minimum: 1, description: 'The most tickets of this type that one person may buy, on all dates of the show together.', examples: [2]}
+        price: {$ref: '#/components/schemas/EventSpecPrice', description: 'Price of a seat with all decimals of the currency, or none.', examples: ["49.00"]}
+        price_minor: {type: integer, maximum: 100000000000, minimum: 0, description: 'The price in the smallest unit of the currency, instead of `price`.', examples: [4900]}
+        max_price: {$ref: '#/components/schemas/EventSpecPrice', description: 'Lets buyers choose the price, up to this amount before fees and tax. `price` is then the suggestion. Other price types stay fixed.', examples: ["200.00"]}
+        min_price: {$ref: '#/components/schemas/EventSpecPrice', description: The lowest price that buyers can choose. It needs `max_price`., examples: ["5.00"]}
+        prices: {additionalProperties: {$ref: '#/components/schemas/EventSpecPrice'}, type: object, description: Prices of the other price types by their names. The other types cost the same as the first one., examples: [{child: "20.00"}]}
+        steps: {items: {$ref: '#/components/schemas/EventSpecPriceStep'}, type: array, description: 'List of earlier prices, such as an early bird price. The first step that has not ended applies, and after the last one the normal price. A reserved seat keeps its price; what a buyer adds or changes later has the price of that moment.'}
+      additionalProperties: false
+      type: object
+      required: [name]
+    EventSpecTime: {format: time, type: [string, number]}
+    EventSpecTransfers:
+      properties:
+        enabled: {type: boolean, description: 'Let people transfer a ticket to a friend, who gets a new code.', examples: [true]}
+        until_hours_before: {type: integer, maximum: 8760, minimum: 1, description: Transfers can be started and accepted until this many hours before the start., examples: [2]}
+      additionalProperties: false
+      type: object
+    EventSpecVenue:
+      properties:
+        saved: {$ref: '#/components/schemas/EventSpecstring', description: 'Slug of one of the organization''s saved venues. The event gets a copy of its name, city, address, time zone and seating plan, apart from what this file gives.', examples: [stadttheater]}
+        name: {$ref: '#/components/schemas/EventSpecstring', description: Name of the venue., examples: [Stadttheater]}
+        city: {$ref: '#/components/schemas/EventSpecstring', description: 'The city, by which fans tell the dates of a tour apart.', examples: [Berlin]}
+        address: {$ref: '#/components/schemas/EventSpecstring', description: 'Address in one line, as a map finds it.', examples: ['Theaterplatz 1, 10115 Berlin, Germany']}
+        time_zone: {$ref: '#/components/schemas/EventSpecstring', description: 'IANA time zone of the venue. Times without an offset are local times of this zone: those of a date of the date''s, and all others of the show''s. If its rules change, `holdfast event plan` shows which times move.', examples: [Europe/Berlin]}
+        plan: {$ref: '#/components/schemas/EventSpecstring', description: 'The seating plan, whose tiers need a price here. With `saved`, the name of one of that venue''s plans; the default is its first. For a date, the name of one of `plans`. Or a file with `sections` and `shapes`, relative to this one, as `holdfast venue import` writes it.', examples: [stadttheater.yaml]}
+      additionalProperties: false
+      type: object
+    EventSpecVouchers:
+      properties:
+        enabled: {type: boolean, description: Sell gift vouchers instead of tickets. Each tier is an amount. It cannot be changed., examples: [true]}
+        valid_months: {type: integer, maximum: 240, minimum: 1, description: 'How many months a voucher is valid, at least 12. A change applies to those that are issued later.', examples: [36]}
+      additionalProperties: false
+      type: object
+    EventSpecWaitlist:
+      properties:
+        offer: {$ref: '#/components/schemas/EventSpecDuration', description: How long returned tickets are held for a buyer who gets the offer by email. Shortly before the show it is half of the time that is left., examples: [2h]}
+      additionalProperties: false
+      type: object
+    EventSpecstring: {type: [string, number, boolean]}

@@ -98,10 +98,12 @@ components:
       description: >-
         400 a field is wrong, 401 the key is not valid, 403 the role does not allow it, 404 not found in your organization,
         409 refused, 422 the Idempotency-Key was used for other contents, 429 too many requests, 503 not available now.
+      headers: {Request-Id: {description: Names the request in the log of the frontend, schema: {type: string}}}
       content: {application/json: {schema: {$ref: "#/components/schemas/Failure"}}}
   schemas:
 `)
 	g.write(out)
+	g.writeEventSchema(out)
 	return out.Bytes()
 }
 

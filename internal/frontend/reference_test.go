@@ -117,6 +117,9 @@ func reference(t *testing.T, document []byte, head string) []byte {
 	})
 	b.WriteString("\n## Bodies\n")
 	root.get("components", "schemas").each(func(name string, schema node) {
+		if strings.HasPrefix(name, eventSchemaName) { // events.md has these
+			return
+		}
 		fmt.Fprintf(&b, "\n### %s\n\n", name)
 		if d := schema.get("description").text(); d != "" {
 			fmt.Fprintf(&b, "%s\n\n", d)
@@ -129,6 +132,9 @@ func reference(t *testing.T, document []byte, head string) []byte {
 
 func link(ref string) string {
 	name := ref[strings.LastIndexByte(ref, '/')+1:]
+	if name == eventSchemaName {
+		return "[" + name + "](events.md)"
+	}
 	return "[" + name + "](#" + strings.ToLower(name) + ")"
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 	"github.com/holdfast-db/holdfast/internal/office/officehttp"
+	"github.com/holdfast-db/holdfast/internal/process/requestid"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/proxycheck"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -54,6 +55,7 @@ func (s *Server) newHandler() http.Handler {
 			panic(http.ErrAbortHandler) // the server is shutting down: abort the request without a response
 		}
 		defer s.handlers.leave()
+		r = requestid.Assign(w, r)
 		r = officehttp.FromDashboardScript(r)
 		s.server.SetHeaders(w, r)
 		next.ServeHTTP(w, r)

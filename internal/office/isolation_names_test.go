@@ -84,6 +84,7 @@ var namingFields = map[string][]string{
 	"Cursor":                {"order", "event id"},
 	"Query":                 searches,
 	"findGuests.Text":       searches,
+	"listEvents.Search":     {"event"},
 	"listEvents.Name":       {"event"},
 	"previewRenewal.From":   {"event", "event id", "show"},
 	"startRenewal.From":     {"event", "event id", "show"},
@@ -107,7 +108,8 @@ var plainFields = strings.Fields(`Amount Percent PerTicket
 	Starts State Subject TaxPercent TaxPercentAddOns TaxPercentFees Terms TermsURL Text Tickets Tier TimeZone Title To
 	Topics Type URL Until WebhookSecrets Welcome DiscountPercent Promo ValidFor Note TicketName Entry
 	Source Columns Statuses Products Entrance Amounts Voucher Vouchers RemoveVouchers
-	AtProvider CheckIns Encoding Version Import OtherDates Quantities Holder Deadline Wishes DateOrder Team`)
+	AtProvider CheckIns Encoding Version Import OtherDates Quantities Holder Deadline Wishes DateOrder Team
+	Status SoldFrom SoldBefore Before Metadata`)
 
 // requiredFields has values without which a request would be refused before its names are looked up. Its keys are like
 // those of namingFields.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/requestid"
 )
 
 // inTypedTerms makes the message of an operation's error name the command and the flag that were typed. The error
@@ -15,7 +16,7 @@ func (c *command) inTypedTerms(err error) error {
 	switch failure := err.(type) { // an error that wraps one of these has a message of its own
 	case *organizer.Error:
 		parts := slices.DeleteFunc([]string{name, c.flagFor(failure.Field), failure.Message}, isEmpty)
-		return &rewordedError{message: strings.Join(parts, ": "), cause: err}
+		return &rewordedError{message: strings.Join(parts, ": ") + requestid.Suffix(failure.RequestID), cause: err}
 	case *holdfast.Error:
 		typed := *failure
 		typed.Field = c.flagFor(failure.Field)

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // This file turns the fields of a request into arguments and flags.
@@ -161,7 +163,7 @@ func (f *field) Set(text string) error {
 		return nil
 	case !f.isList():
 		return parse(f.target(), text)
-	case !f.commas && f.kind() != reflect.Map:
+	case !f.commas && f.kind() != reflect.Map, f.value.Type() == reflect.TypeFor[holdfast.Metadata](): // a value may have commas
 		return f.add(text)
 	}
 	for item := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' }) {

@@ -33,6 +33,9 @@ func (c *Catalog) Find(f holdfast.EventFilter) (holdfast.EventPage, error) {
 	var last *Event
 	for _, list := range c.candidates(&f) {
 		for _, e := range by.behind(list, after, f.NewestFirst || f.EndedByMs != 0) {
+			if f.StartsBeforeMs != 0 && by(e).ms >= f.StartsBeforeMs {
+				return page, nil
+			}
 			if !matches(&f, e) || !e.hasWords(words) {
 				continue
 			}
@@ -88,6 +91,8 @@ func (c *Catalog) candidates(f *holdfast.EventFilter) [][]*Event {
 		return [][]*Event{by.sorted(slices.Clone(c.byShow[showKey(f.Show)]))}
 	case f.Drafts:
 		return [][]*Event{by.sorted(slices.DeleteFunc(slices.Clone(s.inMemory), func(e *Event) bool { return e.Published }))}
+	case f.Status == holdfast.EventDraft, f.Status == holdfast.EventPublished: // only finished events are offloaded
+		return [][]*Event{by.sorted(slices.Clone(s.inMemory))}
 	case f.EndedByMs != 0:
 		return [][]*Event{s.dated[:by.search(s.dated, position{ms: f.EndedByMs})]}
 	case f.OffloadedFromMs != 0:
@@ -122,6 +127,8 @@ func matches(f *holdfast.EventFilter, e *Event) bool {
 	case f.Organization != "" && e.Organization != f.Organization:
 		return false
 	case f.Show != "" && showKey(e.Show) != showKey(f.Show):
+		return false
+	case f.Status != "" && e.Status() != f.Status, f.StartsBeforeMs != 0 && e.StartsMs == 0:
 		return false
 	case f.Drafts && e.Published, f.VoucherShops && e.VoucherShop.IsZero():
 		return false

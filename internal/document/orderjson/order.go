@@ -86,6 +86,7 @@ func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.Transfer
 		Cashier:       apikey.AuthorLabel(o.Cashier),
 		Payment:       o.Payment,
 		Attempt:       o.Attempt,
+		Metadata:      o.Metadata,
 		CapturedMinor: o.Ledger.Captured,
 		Payments:      payments(o),
 		Refunds:       refunds(o),

@@ -260,5 +260,5 @@ func downloadRefundFile(req *request, caller organizer.Caller) error {
 	if err != nil {
 		return err
 	}
-	return operation.SendFile(req.w, file, req.d.Log)
+	return operation.SendFile(req.Context(), req.w, file, req.d.Log)
 }

@@ -88,5 +88,5 @@ func (d *Dashboard) mailingListPage(req *request) error {
 	if err != nil {
 		return err
 	}
-	return operation.SendFile(req.w, file, d.Log)
+	return operation.SendFile(req.Context(), req.w, file, d.Log)
 }

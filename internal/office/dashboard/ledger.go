@@ -212,7 +212,7 @@ func (d *Dashboard) downloadLedger(req *request) error {
 	if err != nil {
 		return err
 	}
-	return operation.SendFile(req.w, file, d.Log)
+	return operation.SendFile(req.Context(), req.w, file, d.Log)
 }
 
 // ReceiptName returns what the document of a ledger entry is called, with its number.

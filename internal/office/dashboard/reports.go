@@ -74,7 +74,7 @@ func (d *Dashboard) download(req *request) error {
 	if err != nil {
 		return err
 	}
-	return operation.SendFile(req.w, file, d.Log)
+	return operation.SendFile(req.Context(), req.w, file, d.Log)
 }
 
 // guest is a line of the report "guests".

@@ -199,7 +199,7 @@ func (req *request) setNotice(n notice) {
 func (req *request) explain(err error) *apierror.Error {
 	e := req.d.Explain(err)
 	if e.Status == http.StatusInternalServerError && req.Context().Err() == nil {
-		req.d.Log.Error("a request of the dashboard failed", "route", req.Pattern, "err", err)
+		req.d.Log.ErrorContext(req.Context(), "a request of the dashboard failed", "route", req.Pattern, "err", err)
 	}
 	return e
 }

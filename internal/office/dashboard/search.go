@@ -69,7 +69,7 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 		if err != nil {
 			return err
 		}
-		return operation.SendFile(req.w, file, d.Log)
+		return operation.SendFile(req.Context(), req.w, file, d.Log)
 	}
 	page.IsLatest = strings.TrimSpace(page.Query)+page.State == ""
 	if page.FoundOrders, err = organizer.FindOrders.Call(req.Context(), req.caller(), page.FindRequest); err != nil {

@@ -31,6 +31,6 @@ func (s *Service) emailAboutAccount(ctx context.Context, owner holdfast.User, ac
 	page := s.cfg.PublicURL + dashboard.Path + "/organization/payments?organization=" + url.QueryEscape(owner.Organization)
 	letter.Buttons = []brand.Link{{Text: "Decide now", URL: page}}
 	if !s.cfg.Mailer.SendLater(to, translated(letter)) {
-		s.cfg.Log.Warn("too many emails wait to be sent; one about the payment account of a former owner was dropped")
+		s.cfg.Log.WarnContext(ctx, "too many emails wait to be sent; one about the payment account of a former owner was dropped")
 	}
 }

@@ -42,7 +42,7 @@ func (s *Service) emailInvitation(ctx context.Context, organization string, i or
 		err = s.cfg.Mailer.Send(ctx, to, translated(letter))
 	}
 	if err != nil {
-		s.cfg.Log.Warn("an email could not be sent", "err", err)
+		s.cfg.Log.WarnContext(ctx, "an email could not be sent", "err", err)
 		return "the email server did not take it"
 	}
 	return ""

@@ -60,7 +60,7 @@ func (s *Service) serveOperation(row *organizer.Row) server.Handler {
 			return withRequestField(err, row, in.Elem())
 		}
 		if file, ok := out.Interface().(*organizer.File); ok {
-			return operation.SendFile(r.Writer, negotiate(r, *file), s.cfg.Log)
+			return operation.SendFile(r.Context(), r.Writer, negotiate(r, *file), s.cfg.Log)
 		}
 		return r.JSON(http.StatusOK, out.Interface())
 	}

@@ -43,6 +43,9 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 	if err != nil {
 		return out, err
 	}
+	if err := in.Metadata.Validate(); err != nil {
+		return out, err
+	}
 	// The hold has the key, and makes the sale happen once. The key is remembered too, to refuse another buyer or payment
 	// method under it.
 	request, repeated, err := c.lookUpKey(organizer.Sell.Row, in)
@@ -140,7 +143,7 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 	}
 	sale := client.SellRequest{Event: c.Event.EventRef, Hold: h.ID, SaleKind: by,
 		Payment: strings.TrimSpace(in.Reference), InvoiceOpen: by == holdfast.SoldByInvoice && !in.Paid,
-		WithoutFees: discount.WithoutFees}
+		WithoutFees: discount.WithoutFees, Metadata: in.Metadata}
 	if by != holdfast.SoldComplimentary { // which takes the whole price off
 		sale.DiscountBps = discount.Bps
 		sale.DiscountMinor = discount.AmountMinor

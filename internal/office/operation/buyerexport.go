@@ -174,6 +174,7 @@ func (c *Call) exportRecord(r *openedRecord) (organizer.PersonalRecord, error) {
 	first := &r.purchase.Orders[0]
 	out.Code = first.Code.String()
 	out.Consent = consentOf(r.event, &report.Order{Order: *first, Person: p})
+	out.Metadata = first.Metadata
 	out.Notes, err = c.notesOn(first)
 	return out, err
 }

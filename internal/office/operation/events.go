@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -204,13 +205,17 @@ func listEvents(c *Call, in *organizer.EventsRequest) (organizer.EventList, erro
 	if err != nil {
 		return organizer.EventList{}, err
 	}
-	after, err := strconv.ParseUint(cmp.Or(in.Cursor, "0"), 10, 32)
+	filter, err := parseEventFilter(in)
 	if err != nil {
-		return organizer.EventList{}, errCursor
+		return organizer.EventList{}, err
 	}
-	filter := holdfast.EventFilter{After: holdfast.EventID(after), Limit: limit, Show: in.Show, NewestFirst: in.NewestFirst}
-	if in.Name != "" {
-		filter.Names = []string{in.Name}
+	filter.Limit = limit
+	if filter.ByDate {
+		filter.Cursor = in.Cursor
+	} else if after, err := strconv.ParseUint(cmp.Or(in.Cursor, "0"), 10, 32); err == nil {
+		filter.After = holdfast.EventID(after)
+	} else {
+		return organizer.EventList{}, errCursor
 	}
 	page, err := c.eventPage(filter)
 	list := organizer.EventList{Items: []organizer.EventSummary{}, Paging: organizer.Paging{HasMore: page.Next != ""}}
@@ -219,7 +224,7 @@ func listEvents(c *Call, in *organizer.EventsRequest) (organizer.EventList, erro
 		if c.hidesSummary(e) {
 			continue
 		}
-		list.Items = append(list.Items, organizer.EventSummary{
+		item := organizer.EventSummary{
 			Event:        e.ID.String(),
 			Name:         e.Name,
 			Title:        e.Title,
@@ -229,7 +234,17 @@ func listEvents(c *Call, in *organizer.EventsRequest) (organizer.EventList, erro
 			Show:         e.Show,
 			Published:    e.Published,
 			Shard:        e.Shard,
-		})
+			Status:       string(e.Status()),
+			DayOnly:      e.DayOnly,
+			TimeZone:     e.TimeZone,
+		}
+		if e.StartsMs != 0 {
+			item.StartsAt = new(time.UnixMilli(e.StartsMs).UTC())
+		}
+		list.Items = append(list.Items, item)
+	}
+	if filter.ByDate {
+		list.NextCursor = page.Next
 	}
 	return list, err
 }

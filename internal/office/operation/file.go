@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"context"
 	"io"
 	"log/slog"
 	"mime"
@@ -21,7 +22,7 @@ func TableFile(name, format string, t sheet.Table) organizer.File {
 }
 
 // SendFile sends a file as a download. If it returns an error, it has written nothing.
-func SendFile(w http.ResponseWriter, file organizer.File, log *slog.Logger) error {
+func SendFile(ctx context.Context, w http.ResponseWriter, file organizer.File, log *slog.Logger) error {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(FileTimeMax))
 	out := attachment{w: w, name: file.Name, contentType: file.ContentType}
 	err := file.Write(&out)
@@ -29,7 +30,7 @@ func SendFile(w http.ResponseWriter, file organizer.File, log *slog.Logger) erro
 	case err == nil:
 		out.begin() // an empty JSON report writes nothing, but still needs its headers
 	case out.begun:
-		log.Warn("a download broke off", "file", file.Name, "err", err)
+		log.WarnContext(ctx, "a download broke off", "file", file.Name, "err", err)
 		panic(http.ErrAbortHandler) // abort so that the browser does not treat the partial file as complete
 	}
 	return err

@@ -58,7 +58,7 @@ func isToldElsewhere(x *holdfast.HistoryEntry, isOfFirstOrder bool) bool {
 	switch x.Kind {
 	case holdfast.HistoryReplaces, holdfast.HistoryAddOnsBought, holdfast.HistoryLinkedDispute:
 		return true
-	case holdfast.HistoryAddressChanged, holdfast.HistoryDetailsChanged:
+	case holdfast.HistoryAddressChanged, holdfast.HistoryDetailsChanged, holdfast.HistoryMetadataChanged:
 		return !isOfFirstOrder
 	case holdfast.HistoryErased: // that of a friend names their ticket
 		return !isOfFirstOrder && len(x.Tickets) == 0
@@ -199,6 +199,7 @@ var historyTexts = map[string]string{
 	"friend_emailed":       "Email to a friend",
 	"address_changed":      "Email address changed",
 	"details_changed":      "Buyer's details changed",
+	"metadata_changed":     "Metadata changed",
 	"erased":               "Personal data erased",
 	"game_detached":        "A game was taken off the season ticket",
 	"game_cancelled":       "A game was cancelled",

@@ -290,6 +290,10 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 	s.interrupt(stepOf(organizer.CancelInvoice, organizer.InvoiceCancellation{OrderAction: sell("Stalls/B/1")}))
 	s.interrupt(stepOf(organizer.EmailOrder, order))
 	s.interrupt(stepOf(organizer.AddNote, organizer.NoteRequest{OrderAction: order, Text: "Pays on Friday"}))
+	tag := func(value string) step {
+		return stepOf(organizer.UpdateMetadata, organizer.MetadataUpdate{OrderAction: order, Metadata: holdfast.Metadata{"crm": value}})
+	}
+	s.interrupt(tag("1"), tag("2"))
 	s.interrupt(stepOf(organizer.EmailHolders, holderEmail("gala", "Rain")),
 		stepOf(organizer.EmailHolders, holderEmail("gala", "Sun")))
 	address := func(mail string) step {

@@ -5,12 +5,10 @@ import (
 	"encoding/base64"
 	"hash/crc32"
 	"slices"
-	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -90,11 +88,11 @@ func listAllOrderChanges(c *Call, in *organizer.FeedRequest) (list organizer.Ord
 		return list, err
 	}
 	if in.Since != "" && in.Cursor == "" {
-		since, err := time.Parse(time.RFC3339, in.Since)
+		sinceMs, err := parseFilterTime("since", in.Since)
 		if err != nil {
-			return list, apierror.Invalid("since", "give a time such as 2027-03-01T00:00:00Z")
+			return list, err
 		}
-		cursor.Since = uint64(max(since.UnixMilli(), 0)) * 1000 // a change's number is at least its time in microseconds
+		cursor.Since = uint64(sinceMs) * 1000 // a change's number is at least its time in microseconds
 	}
 	changes, err := c.changesAfter(&cursor, limit+1)
 	if err != nil {
@@ -154,7 +152,7 @@ func (c *Call) ordersOfChanges(changes []shardChange) ([]organizer.Order, error)
 		}
 		there := *c
 		there.Event = &view.Event{EventRef: event}
-		page, numbers, err := there.orderPage(q, len(ofEvent))
+		page, read, err := there.orderPage(q, &organizer.OrderListRequest{Limit: len(ofEvent)})
 		if err != nil {
 			return nil, err
 		}
@@ -163,7 +161,7 @@ func (c *Call) ordersOfChanges(changes []shardChange) ([]organizer.Order, error)
 				Message: "the cluster was restored during the request; try again"}
 		}
 		for k, i := range ofEvent {
-			if numbers[k] == changes[i].Number {
+			if read.Changes[k] == changes[i].Number {
 				orders[i] = page.Items[k]
 			}
 		}

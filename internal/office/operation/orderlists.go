@@ -33,7 +33,10 @@ func listOrders(c *Call, in *organizer.OrderListRequest) (list organizer.OrderLi
 		}
 		q.From++
 	}
-	if list, _, err = c.orderPage(q, in.Limit); len(list.Items) > 0 {
+	list, page, err := c.orderPage(q, in)
+	if page.LastOrder != (holdfast.OrderID{}) {
+		list.NextCursor = page.LastOrder.String()
+	} else if len(list.Items) > 0 {
 		list.NextCursor = list.Items[len(list.Items)-1].Order
 	}
 	return list, err
@@ -62,25 +65,29 @@ func listOrderChanges(c *Call, in *organizer.OrderListRequest) (list organizer.O
 			return list, errCursor
 		}
 	}
-	list, changes, err := c.orderPage(q, in.Limit)
-	last := slices.Max(append(changes, q.AfterChange))
+	list, page, err := c.orderPage(q, in)
+	last := slices.Max(append(page.Changes, q.AfterChange, page.LastChange))
 	list.NextCursor = prefix + strconv.FormatUint(last, 10)
 	return list, err
 }
 
-// orderPage reads a page of orders with their buyers. It also returns the number of each one's latest change.
-func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderList, changes []uint64, err error) {
-	if limit, err = pageLimit(limit); err != nil {
-		return list, nil, err
+// orderPage reads a page of orders with their buyers. It also returns the node's answer, for the cursor.
+func (c *Call) orderPage(q query.FeedRequest, in *organizer.OrderListRequest) (list organizer.OrderList, page query.FeedPage, _ error) {
+	limit, err := pageLimit(in.Limit)
+	if err != nil {
+		return list, page, err
 	}
 	q.Limit = uint32(limit)
-	page, err := conn.Ask(c, c.DataClient, c.Event.EventRef, query.OrderFeed, q)
+	if q.Filter, err = parseOrderFilter(in.OrderFilter); err != nil {
+		return list, page, err
+	}
+	page, err = conn.Ask(c, c.DataClient, c.Event.EventRef, query.OrderFeed, q)
 	if err != nil {
-		return list, nil, err
+		return list, page, err
 	}
 	// Read the event after its orders, so that it has all their seats.
 	if *c.Event, err = c.DataClient.Event(c, c.Event.EventRef); err != nil {
-		return list, nil, err
+		return list, page, err
 	}
 	for i := range page.Orders {
 		page.Orders[i].Event = c.Event.EventRef
@@ -89,7 +96,7 @@ func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderLi
 	if c.Vault != nil {
 		persons, err = c.Vault.DecryptPage(c, c.DataClient, query.OrderPage{Orders: page.Orders, Persons: page.Persons})
 		if err != nil {
-			return list, nil, err
+			return list, page, err
 		}
 	}
 	list.Items = []organizer.Order{}
@@ -97,7 +104,7 @@ func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderLi
 	for i, o := range page.Orders {
 		list.Items = append(list.Items, c.ShowOrder(report.Order{Order: o, Person: persons[i]}))
 	}
-	return list, page.Changes, nil
+	return list, page, nil
 }
 
 // beginSearch checks the state that a search asks for, and admits the search.
@@ -161,18 +168,22 @@ func exportOrders(c *Call, in *organizer.OrderExport) (file organizer.File, err 
 	case in.Query != "" && !c.May(organizer.OrderReaders):
 		return file, ErrRole
 	}
+	filter, err := parseOrderFilter(in.OrderFilter)
+	if err != nil {
+		return file, err
+	}
 	free, err := c.beginSearch(in.State)
 	if err != nil {
 		return file, err
 	}
 	context.AfterFunc(c, free)
-	file = TableFile(c.Event.Name+"-orders", format, finder.Table(c, in.Query, in.State))
+	file = TableFile(c.Event.Name+"-orders", format, finder.Table(c, in.Query, in.State, filter))
 	if format == sheet.JSON {
 		file.Write = func(w io.Writer) error {
 			buffered := bufio.NewWriter(w)
 			lines := json.NewEncoder(buffered)
 			lines.SetEscapeHTML(false)
-			for o, err := range ordersearch.InState(finder.Find(c, in.Query), in.State) {
+			for o, err := range ordersearch.Matching(ordersearch.InState(finder.Find(c, in.Query), in.State), filter) {
 				if err == nil {
 					err = lines.Encode(orderjson.Order(&o.Order, o.Person, o.Holders, &c.Event.Spec, c.Event.Layout))
 				}

@@ -24,6 +24,11 @@ func init() {
 			return err
 		}
 		err = explainExchanged(explainUsed(c.send(refund)))
+		if errors.Is(err, holdfast.SeatNotInOrder) && len(in.Tickets) > 0 { // another request may have refunded a ticket since refundOf has read it
+			if _, again := c.refundOf(in); errors.Is(again, holdfast.Invalid) {
+				return again
+			}
+		}
 		if refund.ExpectedMinor != 0 {
 			return explainUnexpected(err, "the order has changed since the preview: review it again")
 		}

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -86,7 +87,8 @@ func openTicketNamed(o *holdfast.Order, name string) (holdfast.Ticket, error) {
 	case t.Status == holdfast.TicketExchanged:
 		err = invalidOrder("ticket", "ticket %s was exchanged: use its new order; nothing was changed", name)
 	case t.Ended:
-		err = invalidOrder("ticket", "ticket %s is already refunded; nothing was changed", name)
+		err = &holdfast.Error{Kind: holdfast.Invalid, Subcode: holdfast.SubcodeTicketRefunded, Op: "order", Field: "ticket",
+			Message: fmt.Sprintf("ticket %s is already refunded; nothing was changed", name)}
 	}
 	return t, err
 }

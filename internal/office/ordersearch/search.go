@@ -470,11 +470,23 @@ func InState(orders iter.Seq2[report.Order, error], state string) iter.Seq2[repo
 	}
 }
 
-// Table returns the orders that match a search text and a state, as a spreadsheet. If text and state are both empty,
-// the table has one row for each ticket. Otherwise it has one row for each order.
-func (f Finder) Table(ctx context.Context, text, state string) sheet.Table {
-	if text == "" && state == "" {
-		return report.TicketTable(f.Event, f.Find(ctx, ""))
+// Matching returns the orders that a filter selects.
+func Matching(orders iter.Seq2[report.Order, error], filter query.OrderFilter) iter.Seq2[report.Order, error] {
+	return func(yield func(report.Order, error) bool) {
+		for o, err := range orders {
+			if (err != nil || filter.Matches(&o.Order)) && !yield(o, err) {
+				return
+			}
+		}
 	}
-	return report.OrderTable(f.Event, InState(f.Find(ctx, text), state))
+}
+
+// Table returns the orders that match a search text, a state and a filter, as a spreadsheet. If text and state are both empty,
+// the table has one row for each ticket. Otherwise it has one row for each order.
+func (f Finder) Table(ctx context.Context, text, state string, filter query.OrderFilter) sheet.Table {
+	orders := Matching(f.Find(ctx, text), filter)
+	if text == "" && state == "" {
+		return report.TicketTable(f.Event, orders)
+	}
+	return report.OrderTable(f.Event, InState(orders, state))
 }

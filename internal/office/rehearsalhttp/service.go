@@ -28,6 +28,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
+	"github.com/holdfast-db/holdfast/internal/process/requestid"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -205,6 +206,10 @@ func (s *Service) serve(request *server.Request) error {
 	proxy := httputil.ReverseProxy{
 		Transport: toHost{s, r},
 		Rewrite:   func(p *httputil.ProxyRequest) { p.Out.Header.Set(forwardedHeader, "1") },
+		ModifyResponse: func(response *http.Response) error {
+			response.Header.Del(requestid.Header) // this frontend has set its own
+			return nil
+		},
 		ErrorHandler: func(http.ResponseWriter, *http.Request, error) {
 			failure = &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: time.Second,
 				Message: "the frontends must reach each other, and " + r.Host.URL + " does not answer " + s.cfg.Name}

@@ -110,6 +110,7 @@ var topics = []holdfast.NotificationReason{
 	holdfast.NotificationTransferCancelled,
 	holdfast.NotificationBanned,
 	holdfast.NotificationBanLifted,
+	holdfast.NotificationMetadataChanged,
 }
 
 // loadEndpoints validates the configured webhook endpoints and reads their secrets.

@@ -28,5 +28,15 @@ func newPayload(id string, n ordersummary.Notification, s ordersummary.Summary,
 	if n.Refund != 0 {
 		change.Refund = holdfast.RefundID{Order: n.Order, Number: n.Refund}.String()
 	}
-	return organizer.WebhookMessage{Version: payloadVersion, ID: id, Type: "order." + n.Reason.String(), Data: change}
+	return organizer.WebhookMessage{Version: payloadVersion, ID: id, Type: typeOf(n.Reason), Data: change}
+}
+
+func typeOf(topic holdfast.NotificationReason) string { return "order." + topic.String() }
+
+// Types returns the values of organizer.WebhookMessage.Type.
+func Types() (all []string) {
+	for _, topic := range topics {
+		all = append(all, typeOf(topic))
+	}
+	return all
 }

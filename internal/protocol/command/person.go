@@ -48,7 +48,7 @@ func (c *CorrectPerson) Validate() error {
 	return inRange("ciphertext", len(c.Ciphertext), 1, holdfast.PersonBytesMax)
 }
 
-// ErasePerson deletes the personal data of a hold, or that of the whole purchase of an order, with its notes.
+// ErasePerson deletes the personal data of a hold, or that of the whole purchase of an order, with its notes and metadata.
 type ErasePerson struct {
 	Header `cbor:"-"`
 	Hold   holdfast.HoldID `cbor:"1,keyasint,omitzero" audit:"order"`

@@ -230,6 +230,7 @@ type FeedRequest struct {
 	From        uint32           `cbor:",omitzero"`
 	Limit       uint32           // more than FeedOrdersMax counts as that
 	Season      holdfast.EventID `cbor:",omitzero"` // as in Range
+	Filter      OrderFilter      `cbor:",omitzero"`
 }
 
 // FeedPage answers a FeedRequest.
@@ -238,7 +239,11 @@ type FeedPage struct {
 	Persons [][]byte // as in OrderPage
 	Holders []Holder `cbor:",omitempty"` // as in OrderPage
 	Changes []uint64 // the number of each order's latest change
-	More    bool     // the limit has left out orders
+	More    bool     // the limit, or FilteredOrdersMax, has left out orders
+	// If the request has a Filter, the next page begins behind this order and its latest change. The order need not match.
+	// They are zero if no order was compared.
+	LastOrder  holdfast.OrderID `cbor:",omitzero"`
+	LastChange uint64           `cbor:",omitzero"`
 }
 
 // CodeRequest names an access code.

@@ -437,6 +437,7 @@ func (t *transcript) workAtBoxOffice() {
 	call(t.cashier, organizer.AddNote, organizer.NoteRequest{OrderAction: sold, Text: "Collects at the stage door."})
 	call(t.support, organizer.AddNote, organizer.NoteRequest{OrderAction: lisbon, Text: "Collects at the box office after all."})
 	call(t.support, organizer.RemoveNote, organizer.NoteRef{OrderRef: refOf(moved), Note: "1"})
+	call(t.support, organizer.UpdateMetadata, organizer.MetadataUpdate{OrderAction: lisbon, Metadata: holdfast.Metadata{"crm_id": "4711"}})
 	call(t.owner, organizer.ExportBuyer, refOf(lisbon))
 
 	invoice := actionOn(call(t.cashier, organizer.Sell, organizer.SellRequest{EventAction: helsinki, By: "invoice",

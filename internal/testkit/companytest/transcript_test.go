@@ -500,7 +500,7 @@ var notInTranscript = map[string]string{
 	"request finishDeviceLogin": "it needs a provider of OpenID Connect",
 
 	"email captured": onlyWebhook, "email refund_granted": onlyWebhook,
-	"email details_changed": onlyWebhook, "email erased": onlyWebhook,
+	"email details_changed": onlyWebhook, "email erased": onlyWebhook, "email metadata_changed": onlyWebhook,
 	"email dispute_inquiry": onlyWebhook, "email payment_corrected": onlyWebhook, "email add_ons_bought": onlyWebhook,
 }
 

@@ -113,6 +113,7 @@ func TestARestoredReplicaExportsTheSameNotes(t *testing.T) {
 	}
 	for i, id := range slices.Backward(orders) {
 		s.do(holdfast.OK, 1, &command.AddNote{Order: id.Order(), KeySalt: [8]byte{1}, Ciphertext: []byte{byte(i)}})
+		s.do(holdfast.OK, 1, &command.UpdateMetadata{Order: id.Order(), Metadata: []command.MetadataPair{{Key: "crm", Value: id.String()}}})
 	}
 	s.answering = restart(t, s.cfg, s.answering)
 	s.offloadShow(1)

@@ -199,7 +199,7 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 				return err
 			}
 		}
-		if err := p.checkAccount(); err != nil {
+		if err := p.checkAccount(ctx); err != nil {
 			return err
 		}
 		if err := p.prepareNewAttempt(ctx); err != nil {
@@ -244,10 +244,10 @@ func (p *purchase) needsNewAttempt() bool {
 
 // checkAccount refuses an attempt that this frontend's key cannot serve, before it begins: the organizer cannot correct
 // the event's account while an attempt is open. A frontend without the key does not know its account.
-func (p *purchase) checkAccount() error {
+func (p *purchase) checkAccount(ctx context.Context) error {
 	direct, ok := withoutLimits(p.payments).(*DirectPayments)
 	if quote := p.result.Hold.Quote; ok && quote != nil && p.newQuote.Total.AmountMinor > 0 {
-		return direct.checkAccount(p.event.Ref, *quote)
+		return direct.checkAccount(ctx, p.event.Ref, *quote)
 	}
 	return nil
 }

@@ -99,11 +99,11 @@ func (s *DirectPayments) createAtProvider(
 	if err != nil {
 		return payment.Payment{}, holdfast.ClusterIdentity{}, err
 	}
-	if err := s.checkAccount(a.Event, quote); err != nil {
+	if err := s.checkAccount(ctx, a.Event, quote); err != nil {
 		return payment.Payment{}, quote.ClusterIdentity, err
 	}
 	if a.Mode != 0 && a.Mode != s.provider.Mode() {
-		s.log.Error(
+		s.log.ErrorContext(ctx,
 			"a frontend has a publishable key of another mode than the secret key, live or test; buyers cannot pay there",
 			"publishable_key_mode", a.Mode.String(), "key_mode", s.provider.Mode().String())
 		return payment.Payment{}, quote.ClusterIdentity, ErrUnavailable
@@ -135,12 +135,12 @@ func (s *DirectPayments) createAtProvider(
 }
 
 // checkAccount returns ErrUnavailable if the quote names another account or mode than that of the provider's key.
-func (s *DirectPayments) checkAccount(event holdfast.EventRef, quote holdfast.Quote) error {
+func (s *DirectPayments) checkAccount(ctx context.Context, event holdfast.EventRef, quote holdfast.Quote) error {
 	if account, mode := s.worker.Account(); account != "" && quote.Mode != 0 &&
 		(quote.Mode != mode || quote.Account != account) {
 		// The event uses a different provider account or mode (live or test) than this frontend. The shard would reject
 		// the payment, so fail before the buyer is asked for a card.
-		s.log.Error(
+		s.log.ErrorContext(ctx,
 			"the event takes payments with another account or mode than this frontend's key; buyers cannot pay for it here",
 			"event", event.Name, "event_mode", quote.Mode.String(), "event_account", quote.Account, "key_mode",
 			mode.String(), "key_account", account)

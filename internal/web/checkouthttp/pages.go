@@ -197,7 +197,7 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 				shown = quote
 				v.Bill = billOfDates(p, quote, dates)
 			} else if err != nil {
-				s.cfg.Log.Warn("the checkout page cannot show the payment under way", "err", err)
+				s.cfg.Log.WarnContext(p.Context(), "the checkout page cannot show the payment under way", "err", err)
 			}
 		}
 	}

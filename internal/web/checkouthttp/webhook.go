@@ -22,7 +22,7 @@ func (s *Service) webhook(r *server.Request) error {
 	err = s.cfg.Accounts.HandleWebhook(r.Context(), r.PathValue("organization"), body, signature)
 	if err != nil {
 		if _, known := errors.AsType[*holdfast.Error](err); !known {
-			s.cfg.Log.Warn("a webhook of the payment provider was refused", "organization", r.PathValue("organization"), "err", err)
+			s.cfg.Log.WarnContext(r.Context(), "a webhook of the payment provider was refused", "organization", r.PathValue("organization"), "err", err)
 		}
 		return err
 	}

@@ -101,6 +101,7 @@ var forPrograms = []string{"no_load_generator", "payment_forged", "shop_key", "t
 var staffOutcomes = []holdfast.Outcome{
 	holdfast.OK, holdfast.CommandExpired, holdfast.CommandIDInFuture, holdfast.CommandReused, holdfast.EventChanged,
 	holdfast.SearchDeferred, holdfast.DecisionsFull, holdfast.AddresseesFull, holdfast.NotesFull, holdfast.NoteUnknown, holdfast.BuyerStillNeeded,
+	holdfast.MetadataFull,
 	holdfast.UpgradePending, holdfast.EventMigrated, holdfast.EventNotMigratable, holdfast.EventOffloaded,
 	holdfast.EventNotFinished, holdfast.EventConflict, holdfast.EventsFull, holdfast.ImagesFull, holdfast.UsersFull,
 	holdfast.NotAnOwner, holdfast.ProfileChanged, holdfast.InvitationUnknown, holdfast.WebhookUnknown, holdfast.PlanChanged,

@@ -28,7 +28,7 @@ func (s *Service) sendToAttendees(r *server.Request, link ticketLink) (isOutdate
 	}
 	isOutdated, err := s.cfg.Persons.SendToAttendees(r.Context(), s.cfg.Client, r.Event.Spec(), &link.order, s.holderOf(r, link))
 	if err != nil {
-		s.cfg.Log.Warn("tickets were not yet sent to their attendees", "order", link.order.ID.String(), "err", err)
+		s.cfg.Log.WarnContext(r.Context(), "tickets were not yet sent to their attendees", "order", link.order.ID.String(), "err", err)
 	}
 	return isOutdated
 }
@@ -135,7 +135,7 @@ func (s *Service) correctAttendee(r *server.Request, order *holdfast.Order, type
 	if _, isRefused := errors.AsType[*apierror.Error](err); err == nil || isRefused {
 		return err
 	}
-	s.cfg.Log.Warn("no payment frontend has corrected an attendee's address", "order", order.ID.String(), "err", err)
+	s.cfg.Log.WarnContext(r.Context(), "no payment frontend has corrected an attendee's address", "order", order.ID.String(), "err", err)
 	return &holdfast.Error{Kind: holdfast.Unavailable, Message: "the address cannot be changed right now; try again"}
 }
 

@@ -49,10 +49,10 @@ func (s *Service) recordNotice(ctx context.Context, notice mail.Notice) error {
 	problem := &command.RecordEmailProblem{Organization: origin.Organization, Address: origin.Address}
 	switch notice.Kind {
 	case mail.Complaint:
-		log.Info("an email was reported as spam")
+		log.InfoContext(ctx, "an email was reported as spam")
 		problem.Complaint = true
 	case mail.Bounce:
-		log.Info("an email has bounced", "status", notice.Status)
+		log.InfoContext(ctx, "an email has bounced", "status", notice.Status)
 		if origin.ToFriend {
 			problem.Transfer = origin.Order
 			if err := s.markAttendee(ctx, origin); err != nil {
@@ -64,7 +64,7 @@ func (s *Service) recordNotice(ctx context.Context, notice mail.Notice) error {
 			}
 		}
 	default:
-		log.Info("a notice about an email is ignored, because it reports no failure and no complaint")
+		log.InfoContext(ctx, "a notice about an email is ignored, because it reports no failure and no complaint")
 		return nil
 	}
 	if origin.Organization == "" { // an operator's event has no staff to tell
@@ -72,7 +72,7 @@ func (s *Service) recordNotice(ctx context.Context, notice mail.Notice) error {
 	}
 	err := conn.Of(s.cfg.Client).SubmitToDirectory(ctx, problem)
 	if errors.Is(err, holdfast.CustomersFull) { // a repeat would not help
-		log.Warn("there is no room for the record of a bounce or a complaint")
+		log.WarnContext(ctx, "there is no room for the record of a bounce or a complaint")
 		return nil
 	}
 	return err

@@ -125,7 +125,7 @@ func (s *Service) forwardConsent(r *server.Request, forward func(context.Context
 	if refusal, ok := errors.AsType[*apierror.Error](err); err == nil || ok && refusal.Status == http.StatusNotFound {
 		return err
 	}
-	s.cfg.Log.Warn("no payment frontend has changed a consent", "err", err)
+	s.cfg.Log.WarnContext(r.Context(), "no payment frontend has changed a consent", "err", err)
 	return errConsentUnavailable
 }
 

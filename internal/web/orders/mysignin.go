@@ -181,7 +181,7 @@ func (s *Service) beginSession(r *server.Request, c signin.Customer, to string) 
 func (s *Service) welcome(r *server.Request, c *signin.Customer) {
 	events, err := s.eventsOf(r, c.Email, c.Scope)
 	if err != nil {
-		s.cfg.Log.Warn("the orders of a customer who signs in could not be found", "err", err)
+		s.cfg.Log.WarnContext(r.Context(), "the orders of a customer who signs in could not be found", "err", err)
 	}
 	confirmed := map[string]bool{"": true}
 	for _, e := range events {

@@ -35,7 +35,7 @@ func (s *Service) openTransfersOf(r *server.Request, c signin.Customer, organiza
 	answers, err := conn.AskEachShard(r.Context(), s.cfg.Client, query.TransfersOfAddress,
 		func(holdfast.ShardID) query.TransfersOfAddressRequest { return request })
 	if err != nil {
-		s.cfg.Log.Warn("the bank transfers of a customer are not available", "organization", organization, "err", err)
+		s.cfg.Log.WarnContext(r.Context(), "the bank transfers of a customer are not available", "organization", organization, "err", err)
 		return nil
 	}
 	for _, t := range slices.Concat(answers...) {

@@ -39,7 +39,7 @@ func (s *Service) preferences(ctx context.Context, q checkout.PreferencesRequest
 		isSubscribed, err = s.storedPreferences(ctx, q)
 	}
 	if err != nil {
-		s.cfg.Log.Warn("the record of a customer is not available", "organization", q.Organization, "err", err)
+		s.cfg.Log.WarnContext(ctx, "the record of a customer is not available", "organization", q.Organization, "err", err)
 		return false, errPreferencesUnavailable
 	}
 	return isSubscribed, nil

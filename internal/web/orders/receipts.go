@@ -78,7 +78,7 @@ func (s *Service) addresseeOf(r *server.Request, order *holdfast.Order) (none pe
 	})
 	switch {
 	case err != nil:
-		s.cfg.Log.Warn("no payment frontend has said whether an order has an invoice", "order", order.ID.String(), "err", err)
+		s.cfg.Log.WarnContext(r.Context(), "no payment frontend has said whether an order has an invoice", "order", order.ID.String(), "err", err)
 		return none, &holdfast.Error{Kind: holdfast.Unavailable, Message: "the receipt cannot be shown right now; try again"}
 	case isInvoice:
 		return none, errInvoiceAtEdge

@@ -98,7 +98,7 @@ func (s *Service) changeEmail(r *server.Request, id holdfast.OrderID, to email.A
 	if refusal, ok := errors.AsType[*apierror.Error](err); err == nil || ok && refusal.Status == http.StatusForbidden {
 		return s.cfg.Persons.EmailHash(r.Event.Spec().Organization, to), err
 	}
-	s.cfg.Log.Warn("no payment frontend has changed an address", "order", id.String(), "err", err)
+	s.cfg.Log.WarnContext(r.Context(), "no payment frontend has changed an address", "order", id.String(), "err", err)
 	return holdfast.EmailHash{}, &holdfast.Error{Kind: holdfast.Unavailable,
 		Message: "the address cannot be changed right now; try again"}
 }

@@ -103,7 +103,7 @@ func (s *Service) changeGame(r *server.Request, t heldTicket, g *ticketGame, act
 	if _, isRefused := errors.AsType[*apierror.Error](err); err == nil || isRefused {
 		return err
 	}
-	s.cfg.Log.Warn("no payment frontend has changed a game of a season ticket", "ticket", q.Ticket, "err", err)
+	s.cfg.Log.WarnContext(r.Context(), "no payment frontend has changed a game of a season ticket", "ticket", q.Ticket, "err", err)
 	return &holdfast.Error{Kind: holdfast.Unavailable, Message: "the game cannot be changed right now; try again"}
 }
 

@@ -237,7 +237,7 @@ func (s *Service) signPass(
 		return signed.Pass, err
 	}
 	if err := s.cfg.Wallets.Prepare(r.Context(), asked.Wallet, set, l, s.cfg.Now()); err != nil {
-		s.cfg.Log.Warn("Google has not stored an event, so its passes have shortened texts", "event", set.Spec.Name,
+		s.cfg.Log.WarnContext(r.Context(), "Google has not stored an event, so its passes have shortened texts", "event", set.Spec.Name,
 			"err", err)
 	}
 	var pass []byte

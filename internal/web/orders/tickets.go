@@ -286,7 +286,7 @@ func (s *Service) askPaymentFrontend(
 		signed, err = s.cfg.PaymentFrontends.SignTickets(ctx, asked)
 		return err
 	}); err != nil {
-		s.cfg.Log.Warn("no payment frontend has signed the tickets of an order", "order", asked.Order.String(),
+		s.cfg.Log.WarnContext(ctx, "no payment frontend has signed the tickets of an order", "order", asked.Order.String(),
 			"err", err)
 		return signed, errNoTicketCodes
 	}

@@ -43,7 +43,7 @@ func (s *Service) emailRecoveryLink(r *server.Request, entry *Entry, token strin
 	}
 	letter.Buttons = []brand.Link{{Text: l.Text("Go to the waiting room"), URL: link}}
 	if !s.cfg.Mailer.SendLater(address, letter) {
-		s.cfg.Log.Warn("too many emails wait to be sent; one with a link to a queue entry was dropped")
+		s.cfg.Log.WarnContext(r.Context(), "too many emails wait to be sent; one with a link to a queue entry was dropped")
 	}
 }
 

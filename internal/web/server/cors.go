@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/internal/process/requestid"
 	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
@@ -16,7 +17,7 @@ func (s *Server) allowOrigin(h http.Header, r *http.Request) (allowed bool) {
 		return false
 	}
 	h.Set("Access-Control-Allow-Origin", origin)
-	h.Set("Access-Control-Expose-Headers", "ETag, Retry-After")
+	h.Set("Access-Control-Expose-Headers", "ETag, Retry-After, "+requestid.Header)
 	return true
 }
 

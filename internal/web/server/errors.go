@@ -204,6 +204,9 @@ func (r *Request) fail(err error) {
 		}
 		r.server.cfg.Log.Log(r.Context(), level, "a request failed", "method", r.Method, "route", r.Pattern, "err", err,
 			"event", event.String(), "hold", loggedHold(r), "trace_id", tracing.ID(r.Context()))
+	} else if log := r.server.cfg.Log; log.Enabled(r.Context(), slog.LevelDebug) {
+		// Not the message, which may repeat what the buyer has typed.
+		log.DebugContext(r.Context(), "a request was refused", "method", r.Method, "route", r.Pattern, "code", body.Code)
 	}
 	r.server.metrics.refusals.WithLabelValues(body.Code).Inc()
 	r.Writer.Header().Set("Cache-Control", httpcache.Never)
@@ -217,7 +220,7 @@ func (r *Request) fail(err error) {
 		err = r.JSON(status, ErrorResponse{body})
 	}
 	if err != nil {
-		r.server.cfg.Log.Error("an error cannot be shown", "route", r.Pattern, "err", err)
+		r.server.cfg.Log.ErrorContext(r.Context(), "an error cannot be shown", "route", r.Pattern, "err", err)
 		http.Error(r.Writer, internalMessage, http.StatusInternalServerError)
 	}
 }

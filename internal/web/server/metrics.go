@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"runtime/debug"
 	"strconv"
@@ -68,7 +69,7 @@ func (s *Server) withMetrics(route string, next http.HandlerFunc) http.HandlerFu
 		began := time.Now()
 		sw := &statusWriter{ResponseWriter: w}
 		r, endSpan := s.cfg.Tracer.Request(r, route)
-		defer s.reportPanic(route)
+		defer s.reportPanic(r.Context(), route)
 		next(sw, r)
 		if endSpan != nil {
 			endSpan(cmp.Or(sw.status, http.StatusOK))
@@ -88,13 +89,13 @@ func (s *Server) withMetrics(route string, next http.HandlerFunc) http.HandlerFu
 
 // reportPanic logs and counts a handler's panic, and aborts the response. Without it, panics would go unnoticed:
 // net/http's own errors are logged only at debug level, so that visitors cannot flood the log.
-func (s *Server) reportPanic(route string) {
+func (s *Server) reportPanic(ctx context.Context, route string) {
 	cause := recover()
 	if cause == nil {
 		return
 	}
 	if cause != http.ErrAbortHandler {
-		s.cfg.Log.Error("a request ended with a panic", "route", route, "panic", cause, "stack", string(debug.Stack()))
+		s.cfg.Log.ErrorContext(ctx, "a request ended with a panic", "route", route, "panic", cause, "stack", string(debug.Stack()))
 		s.metrics.requests.WithLabelValues(route, "500").Inc()
 	}
 	panic(http.ErrAbortHandler)

@@ -23,6 +23,9 @@ func explainToOrganizer(body *errorBody, err error) {
 	case body.Code == holdfast.ConfirmationRequired.String():
 		body.Message += ": repeat it with the field confirm set to true"
 	case !ok:
+	case failed.Subcode == holdfast.SubcodeTicketRefunded:
+		body.Code = failed.Subcode
+		body.Subcode = ""
 	case len(body.Errors) > 0:
 		body.Field = body.Errors[0].Field
 		body.Message = body.Errors[0].Message + "; nothing was changed"

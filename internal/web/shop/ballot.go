@@ -227,7 +227,7 @@ func (s *Service) streamRecord(r *server.Request, phase *eventspec.Phase) error 
 			return err
 		}
 		if err != nil {
-			s.cfg.Log.Warn("the download of a ballot's record broke off", "event", r.Event.Ref.ID.String(), "err", err)
+			s.cfg.Log.WarnContext(r.Context(), "the download of a ballot's record broke off", "event", r.Event.Ref.ID.String(), "err", err)
 			panic(http.ErrAbortHandler)
 		}
 		if !begun {

@@ -42,7 +42,7 @@ func (s *Service) emailReceipt(r *server.Request, e *entrant) bool {
 	}
 	to, found, err := s.cfg.Persons.Lookup(r.Context(), person.StoreOf(s.cfg.Client), r.Event.Ref, e.Entry.ID)
 	if err != nil {
-		s.cfg.Log.Warn("the receipt of a ballot's entry cannot be emailed", "event", r.Event.Ref.ID.String(), "err", err)
+		s.cfg.Log.WarnContext(r.Context(), "the receipt of a ballot's entry cannot be emailed", "event", r.Event.Ref.ID.String(), "err", err)
 	}
 	if !found {
 		return false

@@ -127,7 +127,7 @@ func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (
 		return a, address, "", errSignIn
 	}
 	if code := r.FormValue("error"); code != "" {
-		return a, address, "", s.oidcRefusal(&oauth2.RetrieveError{ErrorCode: code})
+		return a, address, "", s.oidcRefusal(ctx, &oauth2.RetrieveError{ErrorCode: code})
 	}
 	p, err := s.discoverOIDC(ctx)
 	if err != nil {
@@ -138,7 +138,7 @@ func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (
 		if failure := ExchangeFailure(err); failure != nil {
 			s.cfg.Dependencies.ObservePart(tokenPart, failure)
 		}
-		return a, address, "", s.oidcRefusal(err)
+		return a, address, "", s.oidcRefusal(ctx, err)
 	}
 	idToken, _ := granted.Extra("id_token").(string)
 	failures := p.failures.Load()
@@ -157,7 +157,7 @@ func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (
 		address, err = p.verifier.Address(ctx, id, granted)
 	}
 	if err != nil && isStaff { // a buyer's account works without an address
-		s.cfg.Log.Warn("a sign-in of staff has no verified email address", "error", err)
+		s.cfg.Log.WarnContext(ctx, "a sign-in of staff has no verified email address", "error", err)
 		if !errors.Is(err, idtoken.ErrUnverified) {
 			return a, address, "", fmt.Errorf("%w: %w", errSignInUnavailable, err)
 		}
@@ -167,7 +167,7 @@ func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (
 
 // oidcRefusal converts an error from the sign-in provider into one for the visitor. It distinguishes a failed sign-in
 // that can be retried, a provider outage, and a configuration error.
-func (s *Service) oidcRefusal(err error) error {
+func (s *Service) oidcRefusal(ctx context.Context, err error) error {
 	var answer *oauth2.RetrieveError
 	switch {
 	case !errors.As(err, &answer),
@@ -176,7 +176,7 @@ func (s *Service) oidcRefusal(err error) error {
 		answer.ErrorCode == "temporarily_unavailable":
 		return fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	case slices.Contains([]string{"invalid_client", "unauthorized_client", "unsupported_grant_type", "invalid_scope", "invalid_request"}, answer.ErrorCode):
-		s.cfg.Log.Error("the sign-in provider refuses this shop: check client_id, its secret and the redirect URL",
+		s.cfg.Log.ErrorContext(ctx, "the sign-in provider refuses this shop: check client_id, its secret and the redirect URL",
 			"code", answer.ErrorCode)
 		return fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}

@@ -190,6 +190,7 @@ func (l *life) reseat(p purchase) {
 	l.send(holdfast.OK, &command.AddNote{Order: p.hold.Order(), Ciphertext: []byte("kept")})
 	l.send(holdfast.OK, &command.AddNote{Order: p.hold.Order(), Ciphertext: []byte("removed")})
 	l.send(holdfast.OK, &command.RemoveNote{Order: p.hold.Order(), Note: 2})
+	l.send(holdfast.OK, &command.UpdateMetadata{Order: p.hold.Order(), Metadata: []command.MetadataPair{{Key: "crm_id", Value: "4711"}}})
 	l.send(holdfast.SeatTaken, &command.ReseatOrder{Order: p.hold.Order(), From: from, To: []holdfast.SeatIndex{2}})
 	l.send(holdfast.OK,
 		&command.ReseatOrder{Order: p.hold.Order(), From: from, To: []holdfast.SeatIndex{4}, Block: true})

@@ -2,7 +2,7 @@
 //
 //   npx openapi-typescript openapi.json -o api.d.ts
 import createClient from "openapi-fetch";
-import type { paths } from "./api.js";
+import type { components, paths } from "./api.js";
 
 const api = createClient<paths>({
   baseUrl: process.env.HOLDFAST_SITE,
@@ -14,7 +14,7 @@ function must<T>(result: { data?: T; error?: unknown }): T {
   return result.data;
 }
 
-const spec = {
+const spec: components["schemas"]["EventSpec"] = {
   name: "typescript",
   title: "Recital",
   venue: { name: "Small Hall", time_zone: "Europe/Berlin" },

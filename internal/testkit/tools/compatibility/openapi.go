@@ -33,8 +33,16 @@ func compareHTTP(release, tree string) ([]breakage, error) {
 	if err != nil {
 		return nil, err
 	}
-	ofOrganizers, err := compareDocument(release, tree, organizersDocument, withWebhooksAsResponses)
+	ofOrganizers, err := compareDocument(release, tree, organizersDocument, func(document []byte) ([]byte, error) {
+		return withWebhooksAsResponses(withoutEventSchema(document))
+	})
 	return append(ofBuyers, ofOrganizers...), err
+}
+
+// withoutEventSchema makes each request's event a plain object. The server checks it by the schema of event files, whether or not
+// a document says so, and compareEventFiles compares that schema.
+func withoutEventSchema(document []byte) []byte {
+	return bytes.ReplaceAll(document, []byte("{$ref: '#/components/schemas/EventSpec'"), []byte("{additionalProperties: true, type: object"))
 }
 
 func compareEventFiles(release, tree string) ([]breakage, error) {
