@@ -71,7 +71,8 @@ const (
 	throughputSeconds = 1.5 // smoothing of the throughput
 	floorFallSeconds  = 2.
 	floorRiseSeconds  = 40.
-	estimateSeconds   = 90. // smoothing of the shares of visitors who arrive and who pay
+	showUpSeconds     = 90. // smoothing of the share of visitors who arrive
+	paySeconds        = 20. // smoothing of the payments that a session begins
 	stepSecondsMax    = 2.  // cap on the elapsed time of one step
 )
 
@@ -90,7 +91,8 @@ type Controller struct {
 	carry      float64 // what the last step left over when it rounded down to whole visitors
 
 	holds, checkouts recentLatencies
-	showUp, pay      share // called visitors who arrive; payments begun for each ended session
+	showUp           share // called visitors who arrive
+	pay              payShare
 	last             Inputs
 	openingFrom      time.Duration // Inputs.SinceDraw at the first call, or when sleeping pages last limited the calls
 }
@@ -107,8 +109,8 @@ func Resume(in Inputs, from Handover) *Controller {
 	c := &Controller{
 		floor:  initialRate,
 		holds:  recentLatencies{reports: [3]time.Duration{from.HoldLatency, from.HoldLatency, from.HoldLatency}},
-		showUp: share{prior: 0.9, priorWeight: 20, max: 1},
-		pay:    share{prior: 0.8, priorWeight: 100, max: 2},
+		showUp: share{prior: 0.9, priorWeight: 20, max: 1, memorySeconds: showUpSeconds},
+		pay:    payShare{ofEnded: share{prior: 1, priorWeight: 5, max: 2, memorySeconds: paySeconds}},
 		last:   in,
 	}
 	if from.Rate > 0 {
@@ -119,7 +121,7 @@ func Resume(in Inputs, from Handover) *Controller {
 	const resumeWeight = 500
 	scale := min(1, resumeWeight/max(in.due(), 1))
 	c.showUp.add(scale*float64(in.ArrivedTotal), scale*in.due(), 0)
-	c.pay.add(scale*float64(in.PaymentsTotal), scale*in.ended(), 0)
+	c.pay.add(scale*float64(in.PaymentsTotal), scale*in.ended(), scale*float64(in.Sessions), 0)
 	return c
 }
 
@@ -182,7 +184,8 @@ func (c *Controller) pace(in Inputs, elapsed time.Duration) (count int, limitedB
 		c.throughput += (served - c.throughput) * (1 - math.Exp(-dt/throughputSeconds))
 	}
 	c.showUp.add(float64(in.ArrivedTotal)-float64(c.last.ArrivedTotal), in.due()-c.last.due(), dt)
-	c.pay.add(float64(in.PaymentsTotal)-float64(c.last.PaymentsTotal), in.ended()-c.last.ended(), dt)
+	c.pay.add(float64(in.PaymentsTotal)-float64(c.last.PaymentsTotal), in.ended()-c.last.ended(),
+		float64(in.Sessions-c.last.Sessions), dt)
 	// One busy second is often a garbage collection, which takes all idle time but gives way to other work.
 	cpuBusy := min(in.CPUBusy, (in.CPUBusy+cmp.Or(c.last.CPUBusy, in.CPUBusy))/2)
 	c.last = in
@@ -207,10 +210,7 @@ func (c *Controller) pace(in Inputs, elapsed time.Duration) (count int, limitedB
 	if g > rampUpGain {
 		limitedBy = holdfast.LimitedByRampUp
 	}
-	allowed := in.OrdersPerSecondMax / c.pay.value()
-	if checkoutLatency > checkoutGoal { // a backlog at the provider shrinks only while fewer payments begin than it allows
-		allowed *= checkoutGoal.Seconds() / checkoutLatency.Seconds()
-	}
+	allowed := in.providerRate(c.pay.value(), checkoutLatency)
 	if allowed > 0 && allowed < rate {
 		rate = allowed
 		limitedBy = holdfast.LimitedByProvider
@@ -227,6 +227,19 @@ func (c *Controller) pace(in Inputs, elapsed time.Duration) (count int, limitedB
 	whole, rest := math.Modf(c.carry + rate/showUp)
 	c.carry = rest
 	return int(min(whole, math.MaxInt32)), limitedBy
+}
+
+// providerRate returns the arrivals a second that the provider allows, or 0 if its limit is unknown.
+//
+// A backlog at the provider shrinks only while fewer payments begin than it allows. Holding visitors back has no effect until
+// those who are browsing have chosen, so the cut is spread over that time. A deeper one would leave the provider idle afterwards.
+func (in *Inputs) providerRate(paymentsPerSession float64, checkoutLatency time.Duration) float64 {
+	rate := in.OrdersPerSecondMax / paymentsPerSession
+	if rate <= 0 || checkoutLatency <= checkoutGoal {
+		return rate
+	}
+	drainSeconds := max(float64(in.Browsing)/rate, checkoutGoal.Seconds())
+	return rate * drainSeconds / (drainSeconds + (checkoutLatency - checkoutGoal).Seconds())
 }
 
 // leastRate returns c.floor, adjusted to the frontends' CPU time if that is known. g is the gain, and latencyRoom says how far
@@ -289,10 +302,10 @@ func (r *recentLatencies) median(report time.Duration) time.Duration {
 
 // A share estimates part/whole from observations that lose weight with age. The prior counts as priorWeight
 // observations, so that the first few visitors do not distort it.
-type share struct{ part, whole, prior, priorWeight, max float64 }
+type share struct{ part, whole, prior, priorWeight, max, memorySeconds float64 }
 
 func (s *share) add(part, whole, seconds float64) {
-	keep := math.Exp(-seconds / estimateSeconds)
+	keep := math.Exp(-seconds / s.memorySeconds)
 	s.part = s.part*keep + part
 	s.whole = s.whole*keep + whole
 }
@@ -300,4 +313,25 @@ func (s *share) add(part, whole, seconds float64) {
 // value is between 1/16 and s.max.
 func (s *share) value() float64 {
 	return min(max((s.part+s.prior*s.priorWeight)/(max(s.whole, 0)+s.priorWeight), 1./16), s.max)
+}
+
+// A payShare estimates how many payments a session begins.
+//
+// The sessions that have ended are a fair sample only while as many end as begin. In a sale that is speeding up they are the
+// short ones, such as those of visitors who leave at once. So each session by which the shop has filled up counts as one payment.
+type payShare struct {
+	ofEnded share
+	growth  float64 // of the number of open sessions; loses weight with age as ofEnded does
+}
+
+func (p *payShare) add(payments, ended, growth, seconds float64) {
+	p.ofEnded.add(payments, ended, seconds)
+	p.growth = p.growth*math.Exp(-seconds/p.ofEnded.memorySeconds) + growth
+}
+
+func (p *payShare) value() float64 {
+	all := p.ofEnded
+	undecided := max(p.growth, 0)
+	all.add(undecided, undecided, 0)
+	return all.value()
 }

@@ -241,3 +241,13 @@ func TestWeightOfOneStepIsLimited(t *testing.T) {
 		t.Errorf("the rate is %v below the limit, %v at it and %v beyond it", below, atLimit, beyond)
 	}
 }
+
+// The same wait for the provider needs a deep cut if buyers pay at once, and a shallow one if the cut takes a minute to act.
+func TestBacklogIsDrainedOverTheTimeThatVisitorsBrowse(t *testing.T) {
+	for browsing, want := range map[int]float64{0: 10, 30: 10, 270: 18, 1170: 19.5} {
+		in := Inputs{Browsing: browsing, Report: Report{OrdersPerSecondMax: 20}}
+		if got := in.providerRate(1, 2*checkoutGoal); math.Abs(got-want) > 1e-9 {
+			t.Errorf("with %d visitors browsing, %v may arrive in a second, want %v", browsing, got, want)
+		}
+	}
+}

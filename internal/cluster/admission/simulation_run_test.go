@@ -30,6 +30,9 @@ type Scenario struct {
 	ShowDelay        time.Duration // mean time from a visitor's admission until they open a session
 	TurnLength       time.Duration // how long an admitted visitor has to open a session
 	BrowseTime       time.Duration // mean time from the start of the session to the hold
+	LeaveShare       float64       // share of sessions that end without a hold
+	LeaveTime        time.Duration // their mean length
+	WishShare        float64       // share of the other sessions that begin with a hold
 	PayTime          time.Duration // mean time from the hold to the payment
 	PayShare         float64       // share of holds that are paid
 	ReleaseShare     float64       // share of the unpaid holds that are released early; the others expire
@@ -71,6 +74,7 @@ type Sample struct {
 	Held         int
 	Sold         int
 	Orders       int // orders in this second
+	Checkouts    int // buyers who asked to pay in this second
 	HoldP99      float64
 	CheckoutWait float64 // median wait for the provider, in seconds
 	LimitedBy    string  // what limited admission; see holdfast.LimitedBy
@@ -131,6 +135,7 @@ type run struct {
 
 	latenciesThisSecond []float64 // latency of each hold in the current second, in ms
 	checkoutsThisSecond []float64 // seconds that each checkout has waited for the provider
+	checkoutsBegun      int       // in the current second
 	providerBusyUntil   float64
 	holds               []timedHold
 	samples             []Sample
@@ -298,6 +303,8 @@ func (r *run) tick() {
 	s.Arrived = int(r.arrivedTotal - r.arrivedBefore)
 	r.arrivedBefore = r.arrivedTotal
 	s.Orders = r.ordersSince(r.now - 1)
+	s.Checkouts = r.checkoutsBegun
+	r.checkoutsBegun = 0
 	s.HoldP99 = quantile(r.latenciesThisSecond, 0.99)
 	r.latenciesThisSecond = r.latenciesThisSecond[:0]
 	s.CheckoutWait = quantile(r.checkoutsThisSecond, 0.5)

@@ -84,7 +84,17 @@ func (r *run) startSession(calledAt float64) {
 		r.active++
 		r.browsing++
 		r.arrivedTotal++
-		r.after(r.BrowseTime.Seconds()/8+r.logNormal(r.BrowseTime), func() { r.requestHold(r.drawTicketCount(), 0) })
+		switch {
+		case r.LeaveShare > 0 && r.rng.Float64() < r.LeaveShare:
+			r.after(r.logNormal(r.LeaveTime), func() {
+				r.browsing--
+				r.active--
+			})
+		case r.WishShare > 0 && r.rng.Float64() < r.WishShare:
+			r.requestHold(r.drawTicketCount(), 0)
+		default:
+			r.after(r.BrowseTime.Seconds()/8+r.logNormal(r.BrowseTime), func() { r.requestHold(r.drawTicketCount(), 0) })
+		}
 	})
 }
 
@@ -169,6 +179,7 @@ func (r *run) checkOutAfter(seconds float64, pay func()) {
 	}
 	r.after(seconds, func() {
 		const burstSeconds = 0.5 // as in payment.RateBudget
+		r.checkoutsBegun++
 		r.providerBusyUntil = max(r.providerBusyUntil, r.now-burstSeconds) + 1/r.ProviderCapacity
 		wait := max(r.providerBusyUntil-r.now, 0.01)
 		r.after(wait, func() {
