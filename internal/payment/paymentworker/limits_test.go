@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -186,7 +187,7 @@ func TestAdmissionSlowsDownWhileReadsWaitForPermits(t *testing.T) {
 		wantAfter := func(wait time.Duration, share float64) {
 			t.Helper()
 			time.Sleep(wait)
-			if got := w.AdmissionRate(); got != share*steady || w.PaymentsPerSecond() != steady {
+			if got := w.AdmissionRate(); math.Abs(got-share*steady) > 1e-9 || w.PaymentsPerSecond() != steady {
 				t.Errorf("admits %v of %v payments a second, want %v of %v", got, w.PaymentsPerSecond(), share*steady, steady)
 			}
 		}
@@ -194,9 +195,10 @@ func TestAdmissionSlowsDownWhileReadsWaitForPermits(t *testing.T) {
 		wantAfter(time.Minute, 1)
 		enqueue(payment.PriorityFetch)
 		wantAfter(time.Second/2, 1)
-		wantAfter(3*time.Second/2, 0.5)
+		wantAfter(5*time.Second/2, 0.8)
+		wantAfter(time.Second, 0.64)
 		enqueue(payment.PriorityFetch)
-		wantAfter(2*time.Second, 0.25)
+		wantAfter(5*time.Second, 0.2)
 		for _, share := range []float64{0.5, 1} {
 			w.limiter.distribute(payment.Permits{payment.PriorityFetch: 1}, payment.Permits{}, 0)
 			wantAfter(0, share)

@@ -56,6 +56,8 @@ const (
 	waitingMax = 4096
 	// readWaitGoal is how long a read of a payment may wait for its permit before fewer payments should begin.
 	readWaitGoal = time.Second
+	// readWaitAtHalfRate is the wait at which half as many should begin.
+	readWaitAtHalfRate = 5 * time.Second
 )
 
 // newRateLimiter returns the limiter for this process's calls to one account at the payment provider.

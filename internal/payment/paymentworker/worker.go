@@ -287,8 +287,11 @@ func (w *Worker) PaymentsPerSecond() float64 { return float64(w.limiter.payments
 
 // AdmissionRate is PaymentsPerSecond, lowered while reads of payments queue up. The budget counts only the reads that it grants,
 // so it learns too slowly that payments need more. Meanwhile, the holds of buyers who have paid would expire.
+//
+// Close to the limit, chance alone makes reads wait for a few seconds. So the cut begins gently, and grows with the square of the wait.
 func (w *Worker) AdmissionRate() float64 {
-	return w.PaymentsPerSecond() * readWaitGoal.Seconds() / max(w.limiter.readWait(), readWaitGoal).Seconds()
+	excess := max(w.limiter.readWait()-readWaitGoal, 0).Seconds() / (readWaitAtHalfRate - readWaitGoal).Seconds()
+	return w.PaymentsPerSecond() / (1 + excess*excess)
 }
 
 // CallsAreScarce reports whether the provider's rate limits are so low that a call to it is worth more than a command.
