@@ -131,6 +131,8 @@ const (
 	readsGuess       = 1.05
 	readsGuessWeight = 100
 	readsMax         = 3
+	// Payments are speeding up if their rate over recentSeconds is above that over readsSeconds.
+	recentSeconds = 30
 )
 
 // RateBudget divides the payment provider's rate limits among the priority classes, with token buckets. A call needs a
@@ -141,6 +143,7 @@ const (
 type RateBudget struct {
 	buckets          [numBuckets]bucket
 	creates, fetches float64 // calls granted; older ones count less
+	recentCreates    float64 // as creates, over recentSeconds
 }
 
 // bucket counts in requests. Unused capacity accumulates first in a small reserve for each class that uses the bucket,
@@ -179,6 +182,7 @@ func (b *RateBudget) Refill(d time.Duration) {
 	keep := math.Exp(-seconds / readsSeconds)
 	b.creates = b.creates * keep
 	b.fetches = b.fetches * keep
+	b.recentCreates *= math.Exp(-seconds / recentSeconds)
 	for i := range b.buckets {
 		k := &b.buckets[i]
 		if k.speed < 1 {
@@ -222,6 +226,7 @@ func (b *RateBudget) Grant(want Permits) (granted Permits) {
 		granted[c] = uint32(n)
 	}
 	b.creates += float64(granted[PriorityCreate])
+	b.recentCreates += float64(granted[PriorityCreate])
 	b.fetches += float64(granted[PriorityFetch])
 	return granted
 }
@@ -234,6 +239,7 @@ func (b *RateBudget) GiveBack(permits Permits) {
 		}
 	}
 	b.creates = max(b.creates-float64(permits[PriorityCreate]), 0)
+	b.recentCreates = max(b.recentCreates-float64(permits[PriorityCreate]), 0)
 	b.fetches = max(b.fetches-float64(permits[PriorityFetch]), 0)
 }
 
@@ -257,7 +263,15 @@ func (b *RateBudget) ReportRateLimited(exceeded Exceeded) {
 // read; declined cards and slow banks need more reads, so their number is measured. Captures and voids can wait, and do
 // not count.
 func (b *RateBudget) PaymentsPerSecond() float64 {
-	reads := min(max((b.fetches+readsGuess*readsGuessWeight)/(b.creates+readsGuessWeight), 1), readsMax)
+	reads := b.readsPerPayment()
 	total := b.buckets[bucketTotal].rate() * (1 - 2*reservedShare) // captures and voids use their reserves
 	return admittedShare * min(b.buckets[bucketCreate].rate(), b.buckets[bucketFetch].rate()/reads, total/(1+reads))
+}
+
+// readsPerPayment estimates how many reads a payment needs. While payments speed up, the reads of many are still to come,
+// and so the measurement is too low. It may then not lower the guess.
+func (b *RateBudget) readsPerPayment() float64 {
+	measured := (b.fetches + readsGuess*readsGuessWeight) / (b.creates + readsGuessWeight)
+	growth := (b.recentCreates / recentSeconds) / (max(b.creates, 1) / readsSeconds)
+	return min(max(measured, min(growth, readsGuess), 1), readsMax)
 }

@@ -149,3 +149,23 @@ func TestLimitsHoldForAnySchedule(t *testing.T) {
 		}
 	})
 }
+
+// Buyers take half a minute to enter a card, so the first payments of a sale seem to need no read.
+func TestReadsThatAreStillToComeDoNotRaiseTheRate(t *testing.T) {
+	b := payment.NewRateBudget(payment.RateLimits{})
+	guess := b.PaymentsPerSecond()
+	for second := range 900 {
+		b.Refill(time.Second)
+		want := payment.Permits{payment.PriorityCreate: 10}
+		if second >= 30 {
+			want[payment.PriorityFetch] = 10
+		}
+		b.Grant(want)
+		if rate := b.PaymentsPerSecond(); second < 240 && rate > guess {
+			t.Fatalf("in second %d, %.1f payments may begin, want at most %.1f", second, rate, guess)
+		}
+	}
+	if rate := b.PaymentsPerSecond(); rate < 1.03*guess {
+		t.Errorf("in a steady sale with one read for each, %.1f payments may begin, want at least %.1f", rate, 1.03*guess)
+	}
+}
