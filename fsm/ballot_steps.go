@@ -39,7 +39,7 @@ const (
 // listBallots computes Machine.ballots.
 func (m *Machine) listBallots() {
 	m.ballots = nil
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		for _, b := range e.ballots {
 			if !b.isFinished() {
 				m.ballots = append(m.ballots, b)

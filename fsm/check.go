@@ -8,7 +8,24 @@ import (
 
 // Check verifies the invariants of the stored state, compares the derived state with a rebuild, and returns the
 // violations. It changes nothing. It needs the time and the memory to build all indexes once more.
+//
+// While a Job has hidden records, it checks a copy that is restored from a snapshot. Like StateView, it then needs the
+// machine for itself.
 func (m *Machine) Check() []Violation {
+	if !m.hasHiddenRecords() {
+		return m.check()
+	}
+	snapshot := &byteQueue{}
+	m.finishRetiring()
+	m.state.writeExport(snapshot, m.shard)
+	restored, err := Restore(Config{Shard: m.shard, Limits: m.state.limits}, snapshot)
+	if err != nil {
+		return []Violation{{RuleIndex, err.Error()}}
+	}
+	return restored.check()
+}
+
+func (m *Machine) check() []Violation {
 	c := &checker{Machine: m}
 	c.checkHolds()
 	c.checkUnits()

@@ -17,7 +17,7 @@ func (c *checker) checkAcrossEvents() {
 	}
 	s := &c.state
 	digests := s.orderIndex.Digests()
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		x := s.indexOf(e)
 		c.require(digests[e.id] == x.Digests()[e.id], RuleIndex, "the index across events is wrong for %s", e.id)
 		c.require(x.LastChange <= s.orderIndex.LastChange, RuleIndex, "%s has a change number from the future", e.id)
@@ -25,7 +25,7 @@ func (c *checker) checkAcrossEvents() {
 		delete(digests, e.id)
 	}
 	for _, cold := range s.coldDates {
-		c.require(digests[cold.Event] == cold.indexed.digest, RuleIndex,
+		c.require(digests[cold.Event] == cold.digest(), RuleIndex,
 			"the index across events has changed for the offloaded %s", cold.Event)
 		delete(digests, cold.Event)
 	}

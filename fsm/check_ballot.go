@@ -11,7 +11,7 @@ import (
 // client/ballot.
 
 func (c *checker) checkBallots() {
-	for _, e := range c.state.events {
+	for e := range c.state.eachEvent {
 		for _, b := range e.ballots {
 			own := *b // Check may run beside reads
 			own.entries.scratch = entryData{}

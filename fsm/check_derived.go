@@ -50,8 +50,8 @@ func (m *Machine) acceptLeftoversOf(live *Machine) {
 	}
 	m.state.acceptListOrderOf(&live.state)
 	m.state.acceptErasedPersonsOf(&live.state)
-	for i, e := range m.state.events {
-		liveEvent := live.state.events[i]
+	for e := range m.state.eachEvent {
+		liveEvent := live.state.events[e.index]
 		latest := e.changes
 		e.changes = liveEvent.changes // it may also have replaced ones, which changesAfter skips
 		if !slices.Equal(slices.Collect(m.state.changesAfter(e, 0)), latest) {
@@ -65,17 +65,17 @@ func (m *Machine) acceptLeftoversOf(live *Machine) {
 
 // acceptListOrderOf accepts any order of an event's payments and effects, because Lists.Slots sorts them.
 func (s *state) acceptListOrderOf(live *state) {
-	for i, e := range s.events {
-		if !slices.Equal(s.paymentLists.Slots(e.payments), live.paymentLists.Slots(live.events[i].payments)) ||
-			!slices.Equal(s.effectLists.Slots(e.effects), live.effectLists.Slots(live.events[i].effects)) {
+	for e := range s.eachEvent {
+		if !slices.Equal(s.paymentLists.Slots(e.payments), live.paymentLists.Slots(live.events[e.index].payments)) ||
+			!slices.Equal(s.effectLists.Slots(e.effects), live.effectLists.Slots(live.events[e.index].effects)) {
 			return
 		}
 	}
 	s.paymentLists = live.paymentLists
 	s.effectLists = live.effectLists
-	for i, e := range s.events {
-		e.payments = live.events[i].payments
-		e.effects = live.events[i].effects
+	for e := range s.eachEvent {
+		e.payments = live.events[e.index].payments
+		e.effects = live.events[e.index].effects
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // refunds that the payments need.
 func (c *checker) checkPayments() {
 	for slot, p := range c.state.payments.All() {
-		if int(p.Event) >= len(c.state.events) || p.Order != 0 && !c.state.orders.Has(p.Order) ||
+		if !c.state.hasEvent(p.Event) || p.Order != 0 && !c.state.orders.Has(p.Order) ||
 			p.Effect != 0 && !c.state.effects.Has(p.Effect) {
 			c.require(false, RuleMoney, "payment %q has the invalid event %d, order %d or effect %d",
 				p.ref(), p.Event, p.Order, p.Effect)
@@ -128,7 +128,7 @@ func (c *checker) checkEffects() {
 // checkOrderMoney checks that the amounts and state of each order match its seats and its payment.
 func (c *checker) checkOrderMoney() {
 	for slot, o := range c.state.orders.All() {
-		if !c.state.holds.Has(o.Hold) || int(c.state.holds.At(o.Hold).Event) >= len(c.state.events) {
+		if !c.state.holds.Has(o.Hold) || !c.state.hasEvent(c.state.holds.At(o.Hold).Event) {
 			continue // skip orders with a broken reference; checkOrders reports them
 		}
 		h := c.state.holds.At(o.Hold)

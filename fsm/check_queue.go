@@ -13,11 +13,11 @@ import (
 func (c *checker) checkQueues() {
 	numbers := map[queueNumberOf]bool{}
 	for slot, b := range c.state.buyers.All() {
-		if int(b.Event) < len(c.state.events) {
+		if c.state.hasEvent(b.Event) {
 			c.checkQueueEntry(slot, b, numbers)
 		}
 	}
-	for _, e := range c.state.events {
+	for e := range c.state.eachEvent {
 		c.checkWaitlist(e)
 		if e.queue == nil {
 			continue

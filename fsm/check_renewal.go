@@ -21,7 +21,7 @@ func (c *checker) checkRenewals() {
 			c.require(false, RuleRenewal, "%s reserves unit %d, to which it has no right", h.ID, h.FirstUnit)
 		}
 	}
-	for _, e := range c.state.events {
+	for e := range c.state.eachEvent {
 		if e.renewal != nil {
 			c.checkRenewal(e)
 		}

@@ -21,7 +21,7 @@ func (c *checker) checkSeasons() {
 		c.require(false, RuleSeason, "%v", err)
 		return
 	}
-	for _, e := range c.state.events {
+	for e := range c.state.eachEvent {
 		marks := e.units.MarkCounts()
 		switch {
 		case e.season != nil:

@@ -12,7 +12,7 @@ func (c *checker) checkSeasonGames() {
 	}
 	s := &c.state
 	detached := 0
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		if e.season == nil {
 			continue
 		}

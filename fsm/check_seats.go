@@ -12,7 +12,7 @@ import (
 // checkHolds checks the id, seats and deadline of each hold and order.
 func (c *checker) checkHolds() {
 	for slot, h := range c.state.holds.All() {
-		if int(h.Event) >= len(c.state.events) || !c.state.buyers.Has(h.Buyer) {
+		if !c.state.hasEvent(h.Event) || !c.state.buyers.Has(h.Buyer) {
 			c.require(false, RuleHold, "%s has the invalid event %d or buyer %d", h.ID, h.Event, h.Buyer)
 			continue
 		}
@@ -83,7 +83,7 @@ func (c *checker) checkUnits() {
 			unitsInHolds[h.Event] += uint32(h.UnitCount)
 		}
 	}
-	for _, e := range c.state.events {
+	for e := range c.state.eachEvent {
 		count := newRecount(e)
 		owned := uint32(0)
 		for unit := range holdfast.SeatIndex(e.units.Len()) {
@@ -151,7 +151,7 @@ func (c *checker) checkBuyers() {
 	tickets := map[buyerSlot]uint32{}
 	unsold := map[buyerSlot]int{}
 	for _, h := range c.state.holds.All() {
-		if int(h.Event) < len(c.state.events) {
+		if c.state.hasEvent(h.Event) {
 			tickets[h.Buyer] += c.state.events[h.Event].ticketCount(h)
 		}
 		if h.State != holdfast.HoldSold && !h.ID.IsReservation() {
@@ -159,7 +159,7 @@ func (c *checker) checkBuyers() {
 		}
 	}
 	for slot, b := range c.state.buyers.All() {
-		if int(b.Event) >= len(c.state.events) {
+		if !c.state.hasEvent(b.Event) {
 			c.require(false, RuleBuyer, "%s has the invalid event %d", b.ID, b.Event)
 			continue
 		}
@@ -206,7 +206,7 @@ func (c *checker) checkOrders() {
 // checkImages checks that an event of its organization names each stored image.
 func (c *checker) checkImages() {
 	unused := c.state.images
-	for _, e := range c.state.events {
+	for e := range c.state.eachEvent {
 		for _, key := range imageKeys(e.spec) {
 			unused.Remove(key)
 		}
@@ -217,6 +217,9 @@ func (c *checker) checkImages() {
 // checkEvents checks that each event's units and state agree with its spec and its holds.
 func (c *checker) checkEvents() {
 	for i, e := range c.state.events {
+		if e == nil {
+			continue
+		}
 		c.require(c.event(e.id) == e && int(e.index) == i, RuleIndex, "%s exists twice, or has a wrong index", e.id)
 		c.require(e.units.Len() == e.spec.Units(), RuleEvent, "%s has %d units, but its description has %d",
 			e.id, e.units.Len(), e.spec.Units())

@@ -16,7 +16,7 @@ func (c *checker) checkTickets() {
 	history := 0
 	receipts := make([][]issued, len(s.events))
 	for slot, o := range s.orders.All() {
-		if !s.holds.Has(o.Hold) || int(s.holds.At(o.Hold).Event) >= len(s.events) ||
+		if !s.holds.Has(o.Hold) || !s.hasEvent(s.holds.At(o.Hold).Event) ||
 			o.Details != 0 && !s.orderDetails.Has(o.Details) || o.Payment != 0 && !s.payments.Has(o.Payment) {
 			return // other checks report the broken reference
 		}
@@ -33,6 +33,9 @@ func (c *checker) checkTickets() {
 		receipts[h.Event] = c.checkReceiptsOf(o, &details, receipts[h.Event])
 	}
 	for i, e := range s.events {
+		if e == nil {
+			continue
+		}
 		c.checkSeries(e, receipts[i])
 	}
 	c.checkIssuedAmounts()

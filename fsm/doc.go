@@ -44,7 +44,7 @@
 //
 // The first word of a file's name is its topic. In the order of a sale:
 //
-//	machine    stored and derived state, Apply and its table of commands, idempotency, schedules, the audit log
+//	machine    stored and derived state, Apply and its table of commands, idempotency, schedules, the audit log, jobs
 //	event      creating, updating, postponing and cancelling; sale phases, blocked seats; offloading, migration
 //	show       what the dates of a show share, and what each overrides
 //	season     an event whose tickets are for several dates: its games, the marks on their seats, shares

@@ -49,7 +49,7 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 		return holdfast.EventUnknown
 	case !spec.IsAsWritten():
 		return holdfast.EventConflict
-	case len(m.state.events) >= m.state.limits.EventsInMemoryMax:
+	case m.state.eventCount() >= m.state.limits.EventsInMemoryMax:
 		return holdfast.EventsFull
 	}
 

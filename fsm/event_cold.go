@@ -24,6 +24,12 @@ type ColdShow struct {
 	key         eventspec.ShowKey // zero for a deleted draft
 	hasExport   bool              // the state has all of the export, so that File may have to build it
 	file        func() *ColdFile  // always returns the same
+
+	// leftRequests says that the show's requestOutcomes have stayed in the shard, where they expire as usual.
+	leftRequests bool
+	// Unless hasExport, parts is the Data of File, whose pieces are joined only when somebody asks for it.
+	hash  [32]byte
+	parts [][]byte
 }
 
 // File returns the show's export, or nil if c is nil. It is safe for concurrent use. The first call after an offload
@@ -36,12 +42,17 @@ func (c *ColdShow) File() *ColdFile {
 	return c.file()
 }
 
-// withFile returns a copy of the record whose export is the file with this hash. data is less than all of it.
-func (c *ColdShow) withFile(hash [32]byte, data []byte) *ColdShow {
-	file := &ColdFile{Event: c.Event, Dates: c.Dates, Hash: hash, Data: data}
+// withFile returns a copy of the record whose export is the file with this hash, of which the state has the given parts.
+func (c *ColdShow) withFile(hash [32]byte, parts [][]byte) *ColdShow {
 	next := *c
 	next.hasExport = false
-	next.file = func() *ColdFile { return file }
+	next.hash = hash
+	next.parts = parts
+	file := &ColdFile{Event: c.Event, Dates: c.Dates, Hash: hash}
+	next.file = sync.OnceValue(func() *ColdFile {
+		file.Data = slices.Concat(parts...)
+		return file
+	})
 	return &next
 }
 
@@ -50,6 +61,7 @@ func (c *ColdShow) withFile(hash [32]byte, data []byte) *ColdShow {
 func (c *ColdShow) withExport(shard holdfast.ShardID, exported func() *state) *ColdShow {
 	next := *c
 	next.hasExport = true
+	next.parts = nil
 	next.file = sync.OnceValue(func() *ColdFile { return newColdFile(exported(), shard) })
 	return &next
 }
@@ -77,10 +89,13 @@ type coldDate struct {
 	Event holdfast.EventID
 	show  holdfast.EventID // ColdShow.Event
 	Listing
-	closedMs  int64 // wall clock since which the sale is known to be closed
-	indexed   indexedEvent
-	problems  coldProblems
-	attendees coldAttendees
+	closedMs int64 // wall clock since which the sale is known to be closed
+	facts    eventFacts
+	problems coldProblems
+
+	// Like ColdShow.File, these may have to be computed, and are safe for concurrent use.
+	attendees func() coldAttendees
+	digest    func() uint64 // of the event's records in the index across events, which Check cannot compute anew
 }
 
 func (c *ColdShow) id() holdfast.EventID { return c.Event }
@@ -205,14 +220,26 @@ func (show *ColdShow) fields(c *wire.Codec) {
 	c.Bytes(5, &file.Data)
 	wire.Text(c, 6, &show.key.Organization)
 	wire.Text(c, 7, &show.key.Name)
+	c.Bool(8, &show.leftRequests)
 	if c.Reading() {
 		file.Event = show.Event
+		show.hash = file.Hash
+		show.parts = [][]byte{file.Data}
 		show.hasExport = file.Export() != nil
 		show.file = func() *ColdFile { return file }
 	}
 }
 
 func (date *coldDate) fields(c *wire.Codec) {
+	var attendees coldAttendees
+	var digest uint64
+	if c.Writing() {
+		attendees = date.attendees()
+		digest = date.digest()
+	} else {
+		date.attendees = func() coldAttendees { return attendees }
+		date.digest = func() uint64 { return digest }
+	}
 	wire.Uint(c, 1, &date.Event)
 	wire.Uint(c, 2, &date.show)
 	c.Bool(3, &date.Published)
@@ -222,12 +249,15 @@ func (date *coldDate) fields(c *wire.Codec) {
 	wire.Text(c, 7, &date.Title)
 	wire.Text(c, 8, &date.TimeZone)
 	wire.Text(c, 9, &date.Venue)
-	c.Group(10, func() { date.indexed.fields(c) })
+	c.Group(10, func() {
+		date.facts.fields(c)
+		wire.Uint(c, 8, &digest)
+	})
 	wire.Uint(c, 11, &date.problems.refundsDue)
 	wire.Uint(c, 12, &date.problems.openInvoices)
 	wire.Int(c, 13, &date.problems.invoicesDueMs)
 	wire.Text(c, 14, &date.ShowTitle)
 	c.Bool(15, &date.IsSeason)
 	c.Bool(18, &date.DayOnly)
-	c.Group(20, func() { date.attendees.fields(c) })
+	c.Group(20, func() { attendees.fields(c) })
 }

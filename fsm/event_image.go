@@ -51,7 +51,7 @@ func (m *Machine) hasRoomForImage() bool {
 // imagesInUse counts the different images of the events that are not finished.
 func (m *Machine) imagesInUse() int {
 	inUse := map[images.Key]bool{}
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		for _, key := range imageKeys(e.spec) {
 			if !e.isFinished() && m.state.images.Get(key) != nil {
 				inUse[key] = true
@@ -65,7 +65,7 @@ func (m *Machine) imagesInUse() int {
 func (m *Machine) removeUnusedImages(former *eventspec.Spec) {
 	for _, key := range imageKeys(former) {
 		usesIt := func(e *event) bool { return slices.Contains(imageKeys(e.spec), key) }
-		if m.state.images.Get(key) != nil && !slices.ContainsFunc(m.state.events, usesIt) {
+		if m.state.images.Get(key) != nil && !m.state.hasEventThat(usesIt) {
 			m.state.images.Remove(key)
 		}
 	}

@@ -90,7 +90,10 @@ func (m *Machine) exportEvent(e *event, migration migrations.Migration) holdfast
 				With: e.id, Organization: migration.Organization})
 		}
 	}
-	exported := m.draftExport(dates).build()
+	draft := m.draftExport(dates)
+	draft.index()
+	exported := draft.build()
+	draft.pin.Release()
 	exported.audit = ofShow
 	exported.migrations = carried
 	size := exported.writeExport(io.Discard, migration.To)
@@ -101,7 +104,8 @@ func (m *Machine) exportEvent(e *event, migration migrations.Migration) holdfast
 	migration.Data = exported.encodeExport(migration.To, size)
 	m.state.audit = ofOthers
 	m.state.orderIndex.Depart(&exported.orderIndex)
-	m.dropExported(dates)
+	m.announceDeparture(dates)
+	m.dropEvents(dates...)
 	for _, date := range dates {
 		m.removeDate(date.spec.ShowKey(), date.id)
 	}
@@ -115,20 +119,21 @@ func (m *Machine) exportEvent(e *event, migration migrations.Migration) holdfast
 // event, and so discover that it has left.
 const departureRevisions = 2
 
-// exportDraft has all that the export of one show is built from. It shares the machine's tables, so it is valid until
-// the machine writes to them. After dropExported it stays valid, in any goroutine: the machine then has new tables.
+// exportDraft has all that the export of one show is built from. Its dates share memory with the machine's, so it is valid
+// until those change. Once they have left memory, it is valid in any goroutine until pin is released.
 type exportDraft struct {
-	all   state    // the records of all events, with the index of the show alone
-	dates []*event // drafts, with the revisions that dropExported will give them
+	all   state    // the records of all events. Once index has run, with the index of the show alone
+	dates []*event // drafts, with the revisions that announceDeparture will give them
+	pin   *container.Pin
 }
 
 // draftExport copies no records, and leaves the show in the machine.
 func (m *Machine) draftExport(dates []*event) *exportDraft {
 	m.publishQueueChanges() // they raise revisions too
+	m.finishRetiring()
 	s := &m.state
-	d := &exportDraft{all: s.withoutEvents()}
-	d.all.eventRecords = s.eventRecords
-	d.all.orderIndex = *s.indexOf(dates...)
+	d := &exportDraft{all: s.withoutEvents(), pin: &container.Pin{}}
+	d.all.eventRecords = s.freezeRecords(d.pin, nil)
 	d.all.events = s.freezeRecords(container.DraftPin(), dates).events
 	for _, e := range dates {
 		draft := d.all.events[e.index]
@@ -138,11 +143,15 @@ func (m *Machine) draftExport(dates []*event) *exportDraft {
 	return d
 }
 
+// index must be called before build.
+func (d *exportDraft) index() { d.all.orderIndex = *d.all.indexOf(d.dates...) }
+
 // build returns a state that has only the show. It may be called once.
 func (d *exportDraft) build() *state {
 	exported := d.all.withoutEvents()
 	exported.orderIndex = d.all.orderIndex
 	exported.takeEvents(&d.all, d.dates...)
+	exported.requestOutcomes.CopyEvents(&d.all.requestOutcomes, setOf(idsOf(d.dates)), d.all.clock, exported.clock)
 	return &exported
 }
 
@@ -160,25 +169,39 @@ func (s *state) encodeExport(shard holdfast.ShardID, sizeBytes int) []byte {
 	return buffer.Bytes()
 }
 
-// dropExported takes the dates of a show out of memory, and tells their watchers.
-func (m *Machine) dropExported(dates []*event) {
+// announceDeparture tells the watchers of a show's dates that these leave memory.
+func (m *Machine) announceDeparture(dates []*event) {
 	for _, e := range dates {
 		e.revision += departureRevisions - 1
 		m.publishEventChange(e)
 		m.noteDeparture(e)
 	}
-	m.dropEvents(dates...)
 }
 
-// dropEvents takes events and their records out of memory. It copies all other records, and rebuilds the indexes.
-// It must leave the old tables as they are: see exportDraft.
+// dropEvents takes events and their records out of memory. It copies all other records, and rebuilds the indexes. That
+// closes all gaps, and cancels a reservation.
 func (m *Machine) dropEvents(dropped ...*event) {
+	m.finishJobs()
+	m.arriving = nil
 	old := m.state
-	others := slices.DeleteFunc(slices.Clone(old.events), func(e *event) bool { return slices.Contains(dropped, e) })
+	others := slices.DeleteFunc(slices.Collect(old.eachEvent), func(e *event) bool { return slices.Contains(dropped, e) })
 	m.state.eventRecords = newEventRecords()
-	m.state.requestOutcomes.SetSeed(m.hashSeed)
 	m.state.takeEvents(&old, others...)
+	withRequests := setOf(idsOf(others))
+	for _, date := range old.coldDates {
+		withRequests[date.Event] = old.coldShows.of(date.show).leftRequests
+	}
+	m.state.requestOutcomes.SetSeed(m.hashSeed)
+	m.state.requestOutcomes.CopyEvents(&old.requestOutcomes, withRequests, old.clock, old.clock)
 	m.rebuildDerived(afterRenumbering)
+}
+
+func setOf(ids []holdfast.EventID) map[holdfast.EventID]bool {
+	set := make(map[holdfast.EventID]bool, len(ids))
+	for _, id := range ids {
+		set[id] = true
+	}
+	return set
 }
 
 // hasRefundEffects reports whether the outbox contains refunds for the event. If so, the event cannot migrate to another
@@ -257,13 +280,14 @@ func (m *Machine) isExportOf(migration migrations.Migration, from *Machine) bool
 
 // canImport reports whether the shard has room for the events, images and migrations of an export.
 func (m *Machine) canImport(from *Machine) bool {
-	return m.CanImportEvent() && len(m.state.events)+len(from.state.events) <= m.state.limits.EventsInMemoryMax &&
+	return m.CanImportEvent() && m.state.eventCount()+len(from.state.events) <= m.state.limits.EventsInMemoryMax &&
 		m.state.images.Len()+from.state.images.Len() <= imagesInMemoryFactor*m.state.limits.ImagesMax &&
 		len(m.state.migrations)+len(from.state.migrations) <= migrations.Max
 }
 
 // adoptEvents adds the events of a machine that was restored from an export. That machine must not be used afterwards.
 func (m *Machine) adoptEvents(from *Machine) {
+	m.finishRetiring()
 	events := slices.Clone(from.state.events)
 	m.state.lastEffectID = max(m.state.lastEffectID, from.state.lastEffectID)
 	for _, x := range from.Effects(0, math.MaxInt) {
@@ -319,10 +343,24 @@ func (m *Machine) adoptEvents(from *Machine) {
 
 	firstNew := len(m.state.events)
 	arrived := m.state.takeEvents(&from.state, events...)
+	m.state.requestOutcomes.CopyEvents(&from.state.requestOutcomes, setOf(idsOf(events)), from.state.clock, m.state.clock)
 	for _, r := range from.state.audit.Records() {
 		m.addToAudit(r)
 	}
+	m.indexAccessCodes(&from.state)
 	m.addDerived(firstNew, &arrived)
+	m.announceArrival(events)
+}
+
+// indexAccessCodes indexes the codes that were copied from an export. If it has any, that looks at all codes of the shard.
+func (m *Machine) indexAccessCodes(export *state) {
+	if !export.accessCodes.IsEmpty() {
+		m.state.accessCodes.Rebuild(m.hashSeed)
+	}
+}
+
+// announceArrival joins events that have come into memory to their shows, and tells their watchers.
+func (m *Machine) announceArrival(events []*event) {
 	for _, e := range events {
 		m.addDate(e)
 	}
@@ -351,7 +389,7 @@ func (m *Machine) sharesIDs(other *Machine) bool {
 
 // CanImportEvent reports whether the shard has room for one more event and one more image.
 func (m *Machine) CanImportEvent() bool {
-	return len(m.state.events) < m.state.limits.EventsInMemoryMax && m.hasRoomForImage()
+	return m.state.eventCount() < m.state.limits.EventsInMemoryMax && m.hasRoomForImage()
 }
 
 // Migrations returns the latest migration of each event that has migrated to or from this shard.
@@ -431,7 +469,9 @@ func (s *state) withoutEvents() state {
 type eventCopy struct {
 	from, to *state
 	events   map[eventIndex]eventIndex // maps an event's old index to its new one
+	clock    holdfast.Clock            // of the target state, for convertTime
 	recordSlots
+	chunks container.NewSlots[chunkSlot] // nil unless all chunks are copied beforehand
 }
 
 // recordSlots names the records of some shows. Its zero value stands for all records of the shard.
@@ -449,22 +489,35 @@ type recordSlots struct {
 }
 
 // takeEvents copies the given events, with all their records, from another state into s. It modifies the event structs,
-// so the other state must not use them afterwards. It returns the new records, which have no derived state yet.
+// so the other state must not use them afterwards. It returns the new records, which have no derived state yet. The caller
+// copies requestOutcomes. An arrival does the same in steps, and a departure removes what this copies.
 func (s *state) takeEvents(from *state, events ...*event) recordSlots {
-	c := eventCopy{from: from, to: s, events: map[eventIndex]eventIndex{}}
-	ids := map[holdfast.EventID]bool{}
+	c := eventCopy{from: from, to: s, clock: s.clock, events: map[eventIndex]eventIndex{}}
 	for _, e := range events {
 		c.events[e.index] = eventIndex(len(s.events))
-		ids[e.id] = true
 		s.events = append(s.events, e)
 	}
 	c.copyRecords()
-	c.linkHolds()
-	c.copyPurchases()
-	c.linkPayments()
+	c.linkHolds(c.holds)
+	c.linkOrders(c.orders)
+	c.linkBuyers(c.buyers)
+	c.purchases = make(container.NewSlots[purchaseSlot], from.purchases.Last()+1)
+	c.copyPurchases(c.orders)
+	for x := range container.EditEach(&s.effects, c.effects) {
+		x.Also = s.emailTopics.Add(from.emailTopics.Values(x.Also))
+	}
+	c.linkPayments(c.payments)
 	c.copyPersons()
 	for _, e := range events {
 		e.units.RenumberOwners(c.holds)
+	}
+	c.copyEventParts(events)
+	return c.recordSlots
+}
+
+// copyEventParts converts the times and slots in the events themselves, and copies their images and access codes.
+func (c *eventCopy) copyEventParts(events []*event) {
+	for _, e := range events {
 		c.convertQueueTimes(e.queue)
 		for i, a := range e.orderSweeps {
 			if a.running() {
@@ -477,18 +530,24 @@ func (s *state) takeEvents(from *state, events ...*event) recordSlots {
 			e.Life.Postponements[i].OrdersEnd = c.firstOrderFrom(p.OrdersEnd)
 		}
 		for _, key := range imageKeys(e.spec) {
-			if image := from.images.Get(key); image != nil {
-				s.images.Put(e.spec.Organization, image)
+			if image := c.from.images.Get(key); image != nil {
+				c.to.images.Put(e.spec.Organization, image)
 			}
 		}
 	}
-	s.accessCodes.CopyEvents(&from.accessCodes, c.events)
-	s.requestOutcomes.CopyEvents(&from.requestOutcomes, ids, from.clock, s.clock)
-	return c.recordSlots
+	c.to.accessCodes.CopyEvents(&c.from.accessCodes, c.events)
+}
+
+// copyChunks returns the first chunk of a copy of some data.
+func (c *eventCopy) copyChunks(first chunkSlot, bytes int) chunkSlot {
+	if c.chunks != nil {
+		return c.chunks.Of(first)
+	}
+	return putChunks(&c.to.chunks, readChunks(&c.from.chunks, first, bytes, nil))
 }
 
 // copyRecords copies the events' records, such as holds and orders, into the target state. The copies still refer to
-// each other by their old table indexes; linkHolds and linkPayments correct that later.
+// each other by their old table indexes; the methods link… correct that later.
 func (c *eventCopy) copyRecords() {
 	from := c.from
 	to := c.to
@@ -514,8 +573,8 @@ func (c *eventCopy) copyRecords() {
 	c.promos = container.CopySlab(&to.promos, &from.promos, func(p *promoRecord) bool { return renumber(&p.Event) })
 }
 
-func (c *eventCopy) linkHolds() {
-	for h := range container.EditEach(&c.to.holds, c.holds) {
+func (c *eventCopy) linkHolds(slots container.NewSlots[holdSlot]) {
+	for h := range container.EditEach(&c.to.holds, slots) {
 		h.Buyer = c.buyers.Of(h.Buyer)
 		h.Order = c.orders.Of(h.Order)
 		h.Newer = c.holds.Of(h.Newer)
@@ -523,12 +582,18 @@ func (c *eventCopy) linkHolds() {
 		h.Deadline = c.convertTime(h.Deadline)
 		h.UsualDeadline = c.convertTime(h.UsualDeadline)
 	}
-	for o := range container.EditEach(&c.to.orders, c.orders) {
+}
+
+func (c *eventCopy) linkOrders(slots container.NewSlots[orderSlot]) {
+	for o := range container.EditEach(&c.to.orders, slots) {
 		o.Hold = c.holds.Of(o.Hold)
 		o.Payment = c.payments.Of(o.Payment)
 		c.copyOrderParts(o)
 	}
-	for b := range container.EditEach(&c.to.buyers, c.buyers) {
+}
+
+func (c *eventCopy) linkBuyers(slots container.NewSlots[buyerSlot]) {
+	for b := range container.EditEach(&c.to.buyers, slots) {
 		b.NewestHold = c.holds.Of(b.NewestHold)
 		b.WaitlistSlot = c.waitlist.Of(b.WaitlistSlot)
 		b.CoolDownUntil = c.convertTime(b.CoolDownUntil)
@@ -542,7 +607,7 @@ func (c *eventCopy) copyOrderParts(o *orderRecord) {
 	var tickets ticketList
 	for _, t := range c.from.ticketsOf(o) {
 		ticket := *t
-		ticket.LastScan = 0 // rebuildScans links the scans again
+		ticket.LastScan = 0 // rebuildScan links the scans again
 		c.to.appendTicket(&tickets, ticket)
 	}
 	o.Tickets = tickets.first
@@ -583,16 +648,14 @@ func (c *eventCopy) copyIssued(x issuedAmounts) issuedAmounts {
 }
 
 // copyPurchases copies the purchases of the copied orders, with their lists.
-func (c *eventCopy) copyPurchases() {
+func (c *eventCopy) copyPurchases(orders container.NewSlots[orderSlot]) {
 	// The slots of purchases differ between replicas, and must not decide which chunks the notes get. So follow the orders.
-	slots := make(container.NewSlots[purchaseSlot], c.from.purchases.Last()+1)
-	for o := range container.EditEach(&c.to.orders, c.orders) {
-		if o.Purchase != 0 && slots[o.Purchase] == 0 {
-			slots[o.Purchase] = c.copyPurchase(*c.from.purchases.At(o.Purchase))
+	for o := range container.EditEach(&c.to.orders, orders) {
+		if o.Purchase != 0 && c.purchases[o.Purchase] == 0 {
+			c.purchases[o.Purchase] = c.copyPurchase(*c.from.purchases.At(o.Purchase))
 		}
-		o.Purchase = slots[o.Purchase]
+		o.Purchase = c.purchases[o.Purchase]
 	}
-	c.purchases = slots
 }
 
 func (c *eventCopy) copyPurchase(p purchaseRecord) purchaseSlot {
@@ -638,16 +701,13 @@ func (c *eventCopy) firstOrderFrom(old orderSlot) orderSlot {
 	return c.to.orders.Last() + 1
 }
 
-func (c *eventCopy) linkPayments() {
-	for x := range container.EditEach(&c.to.effects, c.effects) {
-		x.Also = c.to.emailTopics.Add(c.from.emailTopics.Values(x.Also))
-	}
-	for p := range container.EditEach(&c.to.payments, c.payments) {
+func (c *eventCopy) linkPayments(slots container.NewSlots[paymentSlot]) {
+	for p := range container.EditEach(&c.to.payments, slots) {
 		p.Order = c.orders.Of(p.Order)
 		p.Effect = c.effects.Of(p.Effect)
 		p.Refunds = c.copyRefunds(p.Refunds)
 		if p.Seats != 0 {
-			p.Seats = putChunks(&c.to.chunks, readChunks(&c.from.chunks, p.Seats, p.seatBytes(), nil))
+			p.Seats = c.copyChunks(p.Seats, p.seatBytes())
 		}
 	}
 }
@@ -682,11 +742,15 @@ func (c *eventCopy) copyPersons() {
 	}
 	c.persons = container.CopySlab(&c.to.persons, &c.from.persons, func(p *personRecord) bool {
 		if copied[p.Hold] {
-			p.BuyerOf = c.orders.Of(p.BuyerOf)
-			p.First = putChunks(&c.to.chunks, readChunks(&c.from.chunks, p.First, int(p.Bytes), nil))
+			c.linkPerson(p)
 		}
 		return copied[p.Hold]
 	})
+}
+
+func (c *eventCopy) linkPerson(p *personRecord) {
+	p.BuyerOf = c.orders.Of(p.BuyerOf)
+	p.First = c.copyChunks(p.First, int(p.Bytes))
 }
 
 func (c *eventCopy) convertQueueTimes(q *queueRecord) {
@@ -707,5 +771,5 @@ func (c *eventCopy) convertTime(t holdfast.Clock) holdfast.Clock {
 	if t == 0 {
 		return 0
 	}
-	return max(t+c.to.clock, c.from.clock+1) - c.from.clock
+	return max(t+c.clock, c.from.clock+1) - c.from.clock
 }

@@ -212,13 +212,13 @@ func TestMigrationRefusesDamagedData(t *testing.T) {
 // test fails when a field is added, as a reminder to handle it there.
 func TestMigrationKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
-		events images holds orders orderDetails tickets entries receiptLines tenderShares transfers history refunds orderPayments voucherCharges notes
+		events vacant reserved images holds orders orderDetails tickets entries receiptLines tenderShares transfers history refunds orderPayments voucherCharges notes
 		purchases pending changes cards credits
 		buyers baskets waitlist payments effects emailTopics promos accessCodes persons chunks requestOutcomes recordsDerived
 		buyerSweepCursor paymentSweepCursor effectSweepCursor`)
 	for field := range reflect.TypeFor[eventRecords]().Fields() {
 		if !slices.Contains(known, field.Name) {
-			t.Errorf("state.%s is new: copy it in takeEvents, then list it here", field.Name)
+			t.Errorf("state.%s is new: handle it in takeEvents, a departure and an arrival, then list it here", field.Name)
 		}
 	}
 }

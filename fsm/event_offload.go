@@ -14,8 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
 	"github.com/holdfast-db/holdfast/fsm/internal/images"
-	"github.com/holdfast-db/holdfast/fsm/internal/migrations"
-	"github.com/holdfast-db/holdfast/internal/process/invariant"
+	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
@@ -23,14 +22,13 @@ import (
 // This file takes finished shows out of memory, and brings them back. All dates of a show go together, because their
 // records refer to each other. An offloaded show is a ColdShow in the state and an export, as for a migration, in a file
 // of each node. The machine never reads these files: what it needs of one comes through the log. See
-// docs/internals/design.md#migrating-and-offloading.
+// docs/internals/design.md#migrating-and-offloading. event_reload.go has the last command.
 //
 //	in memory ──OffloadEvent──▶ export in the state ──FinishOffload──▶ export in files ──ReloadEvent──▶ in memory
 
 func init() {
 	handle((*Machine).offloadEvent, nil)
 	handle((*Machine).finishOffload, nil)
-	handle((*Machine).reloadEvent, nil)
 }
 
 // shardResidence records when an event came into this shard's memory, unless it was created there.
@@ -44,6 +42,7 @@ type shardResidence struct {
 // ColdChanges is what a log entry asks of the program that runs the machine.
 type ColdChanges struct {
 	Offloaded bool // a show has left memory or the audit log has a new file, which should be written
+	HasJob    bool // see Machine.NextJob
 	// Dropped has the exports that the entry has deleted from the state. A replica that lacks the file must write it now.
 	Dropped []DroppedExport
 	Wanted  []holdfast.EventID // commands were refused until the leader has reloaded the shows of these events
@@ -64,8 +63,8 @@ func (m *Machine) ColdChanges() ColdChanges { return m.output.cold }
 // go beyond holdfast.EventsInMemoryMax, so an offloaded event can return to a shard that takes no new ones.
 const eventIndexes = math.MaxUint16
 
-// offloadRecordsMax limits the orders and ballot entries of a show that leaves memory. The shard stands still in
-// proportion to them: see BenchmarkOffloadShow.
+// offloadRecordsMax limits the orders and ballot entries of a show that leaves memory. A reload needs
+// memory for all of them twice: see BenchmarkOffloadShow.
 const offloadRecordsMax = 500_000
 
 // offloadEvent replaces a finished show or a deleted draft by its export. Its records in the audit log stay.
@@ -84,37 +83,80 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	case s.pausedAfterRestore:
 		return holdfast.PaymentsPaused
 	}
-	for _, earlier := range s.coldShows {
-		earlier.File() // until then it keeps the old tables of the whole shard, so only one may be waiting
-	}
+	m.finishRetiring()
+	inPlace := s.leavesInPlace()
 	dates := s.showByID(e)
 	for _, date := range dates {
 		s.forgetBuyersOfBankTransfers(date)
 	}
-	draft := m.draftExport(dates)
-	exported := sync.OnceValue(draft.build)
-	if !m.surelyFits(draft) && exported().writeExport(io.Discard, m.shard) > s.limits.ExportBytesMax {
+	x := newColdExport(m.draftExport(dates))
+	fits := inPlace && s.exportBytesBound(dates) <= s.limits.ExportBytesMax || m.surelyFits(x)
+	if !fits && x.built().writeExport(io.Discard, m.shard) > s.limits.ExportBytesMax {
+		x.draft.pin.Release()
 		dates[0].exportWasTooLarge = true
 		return holdfast.EventNotFinished
 	}
 
-	show := (&ColdShow{Event: dates[0].id, Dates: len(dates), OffloadedMs: s.wallMs}).withExport(m.shard, exported)
+	show := &ColdShow{Event: dates[0].id, Dates: len(dates), OffloadedMs: s.wallMs, leftRequests: inPlace}
+	show = show.withExport(m.shard, x.built)
 	if e.spec.Status != eventspec.StatusDeleted {
 		show.key = e.spec.ShowKey()
 	}
-	digests := s.indexForOffload(dates, &draft.all.orderIndex)
 	var kept []*coldDate
-	for _, date := range dates {
+	for i, date := range dates {
 		show.Sold += int(date.units.Total()[holdfast.Sold])
-		cold := newColdDate(date, show, digests[date.id])
-		cold.attendees = s.coldAttendeesOf(date)
-		kept = append(kept, cold)
+		kept = append(kept, x.newColdDate(i, date, show))
 	}
+	earlierShows := s.coldShows
 	s.coldShows = s.coldShows.with(show)
 	s.coldDates = s.coldDates.with(kept...)
-	m.dropExported(dates)
+	m.announceDeparture(dates)
 	m.output.cold.Offloaded = true
+	if inPlace {
+		m.depart(show, dates, x)
+		return holdfast.OK
+	}
+	for _, earlier := range earlierShows {
+		earlier.File() // until then it may keep the old tables of the whole shard, so only one may be waiting
+	}
+	m.dropEvents(dates...)
+	s.orderIndex.Add(indexOfCodes(x.codes()))
 	return holdfast.OK
+}
+
+// coldExport computes what an offload needs of a show's records. Any goroutine may call its functions, which do their work once.
+type coldExport struct {
+	draft     *exportDraft
+	codes     func() []orderindex.Code
+	attendees func() []coldAttendees // of each date
+	digests   func() map[holdfast.EventID]uint64
+	built     func() *state
+}
+
+func newColdExport(d *exportDraft) *coldExport {
+	x := &coldExport{draft: d}
+	x.codes = sync.OnceValue(func() []orderindex.Code { return d.all.codesOf(d.dates) })
+	x.attendees = sync.OnceValue(func() (all []coldAttendees) {
+		for _, date := range d.dates {
+			all = append(all, d.all.coldAttendeesOf(date))
+		}
+		return all
+	})
+	x.digests = sync.OnceValue(func() map[holdfast.EventID]uint64 {
+		d.index()
+		digests := d.all.orderIndex.Digests()
+		for event, digest := range indexOfCodes(x.codes()).Digests() {
+			digests[event] += digest // a digest is a sum over records
+		}
+		return digests
+	})
+	x.built = sync.OnceValue(func() *state {
+		x.codes() // the short ones come first, because a read may wait for them. None can run after build
+		x.attendees()
+		x.digests()
+		return d.build()
+	})
+	return x
 }
 
 // measuresPerCopy is about how many orders can be measured in the time that it takes to copy one.
@@ -122,15 +164,16 @@ const measuresPerCopy = 4
 
 // surelyFits reports whether an export is within its limit because the records of all events together are far below
 // that. It also returns false if building the export is the faster way to find out.
-func (m *Machine) surelyFits(draft *exportDraft) bool {
+func (m *Machine) surelyFits(x *coldExport) bool {
 	orders := 0
-	for _, date := range draft.dates {
+	for _, date := range x.draft.dates {
 		orders += len(date.orders)
 	}
 	if orders*measuresPerCopy <= m.state.orders.Len() {
 		return false
 	}
-	all := draft.all
+	x.digests() // for the index
+	all := x.draft.all
 	all.events = m.state.events
 	return all.writeExport(io.Discard, m.shard) <= m.state.limits.ExportBytesMax/2
 }
@@ -140,9 +183,15 @@ func newColdFile(exported *state, shard holdfast.ShardID) *ColdFile {
 	return &ColdFile{Event: exported.events[0].id, Dates: len(exported.events), Hash: sha256.Sum256(data), Data: data}
 }
 
-func newColdDate(e *event, show *ColdShow, indexDigest uint64) *coldDate {
+// newColdDate returns the record of the show's date with this position. It does not keep the show's records in memory.
+func (x *coldExport) newColdDate(position int, e *event, show *ColdShow) *coldDate {
+	id := e.id
+	attendees := x.attendees
+	digests := x.digests
 	date := &coldDate{Event: e.id, show: show.Event, Listing: e.listing(), closedMs: show.OffloadedMs,
-		indexed: indexedEvent{e.facts(), indexDigest}, problems: e.problems.cold()}
+		facts: e.facts(), problems: e.problems.cold()}
+	date.attendees = func() coldAttendees { return attendees()[position] }
+	date.digest = func() uint64 { return digests()[id] }
 	date.Performers = ""
 	if e.Life.Over {
 		date.closedMs = e.endMs()
@@ -182,13 +231,14 @@ func (m *Machine) mustStayInMemory(e *event) bool {
 	if e.awaitsLateMoney(m.state.wallMs) || slices.Contains(m.renewals, e.index) {
 		return true
 	}
+	if len(e.problems.disputes) > 0 {
+		return true
+	}
+	if m.holdTimers.Len() == 0 {
+		return false
+	}
 	for _, o := range m.state.ordersOf(e) {
 		if m.state.holds.At(o.Hold).Deadline != 0 {
-			return true
-		}
-	}
-	for _, p := range m.state.paymentsOf(e) {
-		if p.hasUndecidedDispute() {
 			return true
 		}
 	}
@@ -217,7 +267,7 @@ func (m *Machine) NextOffload(nowMs, afterMs int64) holdfast.EventID {
 		return 0
 	}
 	var finished [][]*event // past dates of a show that goes on must stay, so they cannot make room
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		hasLowestID := len(e.otherDates) == 0 || e.id < s.events[e.otherDates[0]].id
 		if hasLowestID && s.showIsFinished(e) {
 			finished = append(finished, s.showOf(e))
@@ -276,7 +326,13 @@ func (m *Machine) finishOffload(c *command.FinishOffload) holdfast.Outcome {
 	if show.hasExport {
 		m.output.cold.Dropped = append(m.output.cold.Dropped, DroppedExport{cold, c.Hash})
 	}
-	m.opened = openedShow{}
+	if m.opened != nil && m.opened.show == show {
+		m.opened = nil
+	}
+	m.freeRetiredSlots()
+	if m.state.reserved.show == show.Event {
+		m.dropEvents()
+	}
 	m.state.coldShows = m.state.coldShows.with(show.withFile(c.Hash, nil))
 	return holdfast.OK
 }
@@ -288,83 +344,6 @@ func (m *Machine) UseRebuiltExport(rebuilt DroppedExport) {
 	if show := m.Cold(rebuilt.Event); show != nil && show.File().Hash == rebuilt.FileHash && rebuilt.FileHash != rebuilt.Hash {
 		m.state.coldShows = m.state.coldShows.with(show.withFile(rebuilt.Hash, nil))
 	}
-}
-
-// reloadEvent appends a part to what the state has of the export. Once that is complete, a command without data returns
-// the show to memory. Opening the export and adopting the show take about equally long, and other commands can run between.
-func (m *Machine) reloadEvent(c *command.ReloadEvent) holdfast.Outcome {
-	show := m.Cold(c.Event)
-	switch {
-	case show == nil, show.hasExport && len(c.Data) > 0:
-		return holdfast.EventChanged
-	case show.hasExport:
-		return m.adoptColdShow(show)
-	}
-	cold := show.File()
-	if cold.Hash != c.Hash || int(c.Offset) != len(cold.Data) || len(cold.Data)+len(c.Data) > migrations.DataBytesMax {
-		return holdfast.EventChanged
-	}
-
-	data := append(cold.Data, c.Data...)
-	next := show.withFile(cold.Hash, data)
-	if isWholeSnapshot(data) {
-		opened, err := cold.Open(m.shard, data)
-		if err != nil {
-			return holdfast.EventConflict
-		}
-		next = show.withExport(m.shard, reopener(cold, m.shard, data))
-		m.opened = openedShow{next, opened}
-	}
-	m.state.coldShows = m.state.coldShows.with(next)
-	return holdfast.OK
-}
-
-// reopener returns a function that opens an export once more, which has been opened without an error.
-func reopener(cold *ColdFile, shard holdfast.ShardID, export []byte) func() *state {
-	return func() *state {
-		m, err := cold.Open(shard, export)
-		invariant.Require(err == nil, "an export cannot be opened again: %v", err)
-		return &m.state
-	}
-}
-
-// openedShow caches the result of ColdFile.Open between the last two commands of a reload.
-type openedShow struct {
-	show    *ColdShow
-	machine *Machine
-}
-
-// takeOpened returns a machine with a show whose export is in the state. The caller may change it.
-func (m *Machine) takeOpened(show *ColdShow) (*Machine, error) {
-	opened := m.opened
-	m.opened = openedShow{}
-	if opened.show == show {
-		return opened.machine, nil
-	}
-	file := show.File()
-	return file.Open(m.shard, file.Data)
-}
-
-func (m *Machine) adoptColdShow(cold *ColdShow) holdfast.Outcome {
-	from, err := m.takeOpened(cold)
-	if err != nil || m.sharesIDs(from) {
-		return holdfast.EventConflict
-	}
-	if isDue(cold.OffloadedMs+holdfast.IdempotencyKeyLife.Milliseconds(), m.state.wallMs) {
-		from.state.requestOutcomes = dedup.NewRequests()
-	}
-	if !m.state.accessCodes.CanAddAll(&from.state.accessCodes) || len(m.state.events)+cold.Dates > eventIndexes {
-		return holdfast.EventsFull
-	}
-	m.state.coldShows = m.state.coldShows.without(func(show *ColdShow) bool { return show == cold })
-	m.state.coldDates = m.state.coldDates.without(func(date *coldDate) bool { return date.show == cold.Event })
-	m.state.orderIndex.Remove(&from.state.orderIndex)
-	m.state.orderIndex.Remove(from.state.indexOfCodes(from.state.events))
-	for _, date := range from.state.events {
-		date.Residence.ReloadedMs = m.state.wallMs
-	}
-	m.adoptEvents(from)
-	return holdfast.OK
 }
 
 // Open returns a machine that has only this show, and fails if export is not the show's. The machine is for reads:
@@ -396,7 +375,7 @@ func (m *Machine) PublicPart() (part *Machine, sizeBytes int) {
 	part.state.clock = m.state.clock
 	part.state.images = m.state.images
 	counted := map[images.Key]bool{}
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		date := *e
 		date.topicRecords = topicRecords{Life: e.Life, InShow: e.InShow}
 		date.scans = container.Slab[scanSlot, scanRecord]{}

@@ -12,57 +12,57 @@ import (
 )
 
 // BenchmarkOffloadShow offloads a show of DATESxORDERS on a shard that has nothing else, opens it as a read does, and
-// reloads it. It reports the CPU time of the longest log entry, for which the shard stands still, and of all entries.
-// An order has two tickets, a captured payment and personal data. It needs Linux, and 8 GB for the largest show.
+// reloads it. It reports the CPU time of the longest pause of the shard, which is a log entry or a step of a Job, of all
+// pauses together, and of the work beside the shard. An order has two tickets, a captured payment and personal data. It
+// needs Linux, and 8 GB for the largest show.
 //
 //	go test ./fsm -run '^$' -bench OffloadShow -benchtime 1x
 func BenchmarkOffloadShow(b *testing.B) {
-	for _, size := range []struct{ dates, orders int }{{200, 300}, {6, 20_000}, {1, 250_000}, {25, 20_000}} {
+	for _, size := range []struct{ dates, orders int }{{20, 300}, {200, 300}, {6, 20_000}, {1, 250_000}, {25, 20_000}} {
 		b.Run(fmt.Sprint(size.dates, "x", size.orders), func(b *testing.B) {
 			runtime.LockOSThread()
 			defer runtime.UnlockOSThread()
 			s := &timedShard{shard: newShard(b)}
-			var dates []command.Header
 			for i := range holdfast.EventID(size.dates) {
-				dates = append(dates, command.Header{Event: i + 1})
-				s.sellOut(dates[i], size.orders)
+				s.sellOut(command.Header{Event: i + 1}, size.orders)
 			}
-			s.measure(b, "offload", func() {
-				for _, date := range dates {
-					s.send(&command.OffloadEvent{Header: date})
-				}
-			})
-			began := threadCPU()
-			cold := s.m.Cold(1).File()
-			b.ReportMetric(float64(threadCPU()-began)/1e6, "background-ms")
-			began = threadCPU()
-			if _, err := cold.Open(s.m.shard, cold.Data); err != nil {
-				b.Fatal(err)
-			}
-			b.ReportMetric(float64(threadCPU()-began)/1e6, "open-ms")
-			b.ReportMetric(float64(len(cold.Data))/1e6, "export-MB")
-			s.measure(b, "reload", func() {
-				for _, date := range dates {
-					s.reloadInParts(date)
-				}
-			})
-			b.ReportMetric(0, "ns/op")
+			s.measureOffloadAndReload(b, command.Header{Event: 1})
 		})
 	}
 }
 
-// BenchmarkOffloadBesideOrders offloads and reloads an event of one seat, beside 120,000 orders that stay in memory.
+// BenchmarkOffloadBesideOrders offloads and reloads an event of one seat, beside orders that stay in memory.
 func BenchmarkOffloadBesideOrders(b *testing.B) {
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	s := &timedShard{shard: newShard(b)}
-	small := putSmall(1)
-	s.send(small)
-	s.finish(1)
-	s.sellOut(command.Header{Event: 2}, 120_000)
-	date := command.Header{Event: small.Event}
-	s.measure(b, "offload", func() { s.send(&command.OffloadEvent{Header: date}) })
-	s.measure(b, "reload", func() { s.reloadInParts(date) })
+	for _, orders := range []int{12_000, 120_000, 480_000} {
+		b.Run(fmt.Sprint(orders), func(b *testing.B) {
+			runtime.LockOSThread()
+			defer runtime.UnlockOSThread()
+			s := &timedShard{shard: newShard(b)}
+			s.send(putSmall(1))
+			s.finish(1)
+			for i := range holdfast.EventID(4) {
+				s.sellOut(command.Header{Event: i + 2}, orders/4)
+			}
+			s.measureOffloadAndReload(b, command.Header{Event: 1})
+		})
+	}
+}
+
+func (s *timedShard) measureOffloadAndReload(b *testing.B, date command.Header) {
+	var cold *ColdFile
+	s.measure(b, "offload", func() {
+		s.send(&command.OffloadEvent{Header: date})
+		s.workOffJobs()
+		cold = s.m.Cold(date.Event).File()
+		s.send(&command.FinishOffload{Header: date, Hash: cold.Hash})
+	})
+	began := threadCPU()
+	if _, err := cold.Open(s.m.shard, cold.Data); err != nil {
+		b.Fatal(err)
+	}
+	b.ReportMetric(float64(threadCPU()-began)/1e6, "open-ms")
+	b.ReportMetric(float64(len(cold.Data))/1e6, "export-MB")
+	s.measure(b, "reload", func() { s.sendExport(date, cold) })
 	b.ReportMetric(0, "ns/op")
 }
 
@@ -76,9 +76,27 @@ func (s *timedShard) measure(b *testing.B, name string, run func()) {
 	runtime.GC()
 	s.longestNs = 0
 	s.totalNs = 0
+	began := threadCPU()
 	run()
+	b.ReportMetric(float64(threadCPU()-began-s.totalNs)/1e6, name+"-background-ms")
 	b.ReportMetric(float64(s.longestNs)/1e6, name+"-longest-ms")
 	b.ReportMetric(float64(s.totalNs)/1e6, name+"-total-ms")
+}
+
+// pause times what a node does with the shard's lock.
+func (s *timedShard) pause(run func()) {
+	began := threadCPU()
+	run()
+	took := threadCPU() - began
+	s.longestNs = max(s.longestNs, took)
+	s.totalNs += took
+}
+
+func (s *timedShard) workOffJobs() {
+	for job := s.m.NextJob(); job != nil; job = s.m.NextJob() {
+		job.Prepare()
+		s.pause(func() { s.m.Continue(job) })
+	}
 }
 
 // send applies commands in one entry. All must succeed.
@@ -92,11 +110,7 @@ func (s *timedShard) send(cmds ...command.Command) {
 	}
 	s.index++
 	entry = command.FinishLogEntry(entry, 100_000, int64(s.index)*1000, len(cmds))
-	began := threadCPU()
-	s.m.Apply(s.index, entry, &s.out)
-	took := threadCPU() - began
-	s.longestNs = max(s.longestNs, took)
-	s.totalNs += took
+	s.pause(func() { s.m.Apply(s.index, entry, &s.out) })
 
 	var result command.Result
 	var err error
@@ -157,10 +171,18 @@ func (s *timedShard) reloadInParts(date command.Header) {
 		return
 	}
 	s.send(&command.FinishOffload{Header: date, Hash: cold.Hash})
+	s.sendExport(date, cold)
+}
+
+func (s *timedShard) sendExport(date command.Header, cold *ColdFile) {
 	offset := 0
 	for part := range slices.Chunk(cold.Data, command.MigrationPartBytesMax) {
 		s.send(&command.ReloadEvent{Header: date, Hash: cold.Hash, Offset: uint32(offset), Data: part})
 		offset += len(part)
 	}
+	s.workOffJobs()
+	s.send(&command.ReloadEvent{Header: date, Reserve: true})
+	s.workOffJobs()
 	s.send(&command.ReloadEvent{Header: date, Hash: cold.Hash, Offset: uint32(offset)})
+	s.workOffJobs()
 }

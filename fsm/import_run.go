@@ -37,7 +37,7 @@ func (m *Machine) continueImports(idle holdfast.Clock) {
 	}
 	budget := command.ImportPartLinesMax + importLinesPerIdleMs*min(int(idle/1000), importIdleMsMax)
 	hasExpired := func(j importJob) bool { return j.isDraft() && m.state.wallMs >= j.AtMs+importDraftMs }
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		if at := slices.IndexFunc(e.Imports, hasExpired); at >= 0 {
 			e.deleteImport(at)
 		}
@@ -45,7 +45,7 @@ func (m *Machine) continueImports(idle holdfast.Clock) {
 			budget = m.advanceImport(e, at, budget)
 		}
 	}
-	m.hasUnfinishedImports = slices.ContainsFunc(m.state.events, (*event).hasUnfinishedImport)
+	m.hasUnfinishedImports = m.state.hasEventThat((*event).hasUnfinishedImport)
 }
 
 // importRun is the work on one job during one log entry.

@@ -39,7 +39,13 @@ type Machine struct {
 type machineScratch struct {
 	offloaded        bool   // the machine has only an offloaded show: see ColdFile.Open
 	expiredHoldCount uint64 // number of holds that expired since New or Restore
-	opened           openedShow
+
+	jobs       []*Job     // see machine_jobs.go
+	departing  *departure // nil unless it has slots to retire
+	isApplying bool
+	arriving   *arrival    // nil unless the state has a reservation
+	opened     *openedShow // nil unless a reload has brought a whole export
+	received   receivedHash
 
 	listingChanges  *changelog.Log                      // see read_listing.go
 	listingVersions map[holdfast.EventID]listingVersion // of each event's last entry there
@@ -153,6 +159,7 @@ type StateView struct {
 
 // StateView returns a view of the current state. The caller must release it.
 func (m *Machine) StateView() *StateView {
+	m.finishRetiring()
 	pin := &container.Pin{}
 	return &StateView{shard: m.shard, state: m.state.freeze(pin, m.state.events), pin: pin}
 }

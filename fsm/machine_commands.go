@@ -119,6 +119,7 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	}
 	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.WantResults, result: m.output.result}
 	out.Reset()
+	m.isApplying = true
 	clear(m.searches)
 	clear(m.explanations)
 	m.changeBeforeEntry = m.state.orderIndex.LastChange
@@ -158,6 +159,7 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	m.publishQueueChanges()
 	m.sweepPayments(entry.Count)
 	m.sweepEffects(entry.Count)
+	m.isApplying = false
 }
 
 // applyCommands applies the commands of an entry in order. It works in batches, so that it can prefetch the data of

@@ -166,11 +166,12 @@ func (m *Machine) rebuildDerived(scope rebuildScope) {
 	if scope == everything {
 		m.datesByShow = s.datesByShow()
 	}
+	s.accessCodes.Rebuild(m.hashSeed)
 	m.addDerived(0, &recordSlots{})
 	if scope == afterRenumbering {
 		return
 	}
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		e.changes = s.sortedChanges(e)
 		e.indexEmailed()
 		e.indexExternal()
@@ -215,49 +216,64 @@ func (m *Machine) clearDerived() {
 }
 
 // addDerived adds the events from an index on, and their records, to the derived state. It visits no order of the others.
+// arrival.planIndexes must have the same steps.
 func (m *Machine) addDerived(firstEvent int, added *recordSlots) {
-	s := &m.state
-	events := s.events[firstEvent:]
-	s.accessCodes.Rebuild(m.hashSeed)
-	m.rebuildEvents(firstEvent)
-	m.rebuildBuyers(added)
-	m.rebuildWaitlists(events, added)
-	m.rebuildHolds(added)
-	m.rebuildOrders(added)
-	m.rebuildPurchases(added)
-	m.rebuildPayments(added)
-	m.rebuildOutbox(added)
-	m.rebuildPersons(added)
-	m.rebuildScans(events)
+	var events []*event
+	for i, e := range m.state.events[firstEvent:] {
+		if e != nil {
+			m.rebuildEvent(e, eventIndex(firstEvent+i))
+			m.eventByID[e.id] = e.index
+			m.orderSweepRunning = m.orderSweepRunning || e.orderSweeps.running()
+			m.hasUnfinishedImports = m.hasUnfinishedImports || e.hasUnfinishedImport()
+			events = append(events, e)
+		}
+	}
+	m.linkEvents(events)
+	m.rebuildBuyers(added.buyers)
+	m.rebuildWaitlists(added.waitlist)
+	m.sortWaitlists(events)
+	m.rebuildHolds(added.holds)
+	m.rebuildBaskets(added.baskets)
+	m.rebuildOrders(added.orders)
+	m.rebuildPurchases(added.purchases)
+	m.rebuildPayments(added.payments)
+	m.rebuildPromos(added.promos)
+	m.rebuildOutbox(added.effects)
+	m.rebuildPersons(added.persons)
+	m.linkPersons(added.orders)
+	for _, e := range events {
+		for slot := range e.scans.All() {
+			m.rebuildScan(e, slot)
+		}
+	}
 	m.listBallots()
 	m.listRenewals()
 	m.updateNextScheduled()
 }
 
-// rebuildEvents leaves the lists and counters of events and queues empty, for the later steps to fill.
-func (m *Machine) rebuildEvents(first int) {
+// rebuildEvent leaves the lists and counters of an event and its queue empty, for the later steps to fill.
+func (m *Machine) rebuildEvent(e *event, index eventIndex) {
 	s := &m.state
-	for i, e := range s.events[first:] {
-		e.eventDerived = eventDerived{index: eventIndex(first + i), changes: e.changes, emailed: e.emailed, external: e.external}
-		e.phaseIndex = e.spec.PhaseAt(s.wallMs)
-		e.setRules()
-		e.indexExpected()
-		if soldAs := e.spec.AllocationsAt(s.wallMs); slices.Equal(soldAs, e.units.SoldAs()) {
-			e.units.Recompute()
-		} else {
-			e.units.SetSpec(e.spec, soldAs)
-		}
-		if e.queue != nil {
-			e.queue.rebuild(e.id)
-		}
-		m.eventByID[e.id] = e.index
-		m.orderSweepRunning = m.orderSweepRunning || e.orderSweeps.running()
-		m.hasUnfinishedImports = m.hasUnfinishedImports || e.hasUnfinishedImport()
+	e.eventDerived = eventDerived{index: index, changes: e.changes, emailed: e.emailed, external: e.external}
+	e.phaseIndex = e.spec.PhaseAt(s.wallMs)
+	e.setRules()
+	e.indexExpected()
+	if soldAs := e.spec.AllocationsAt(s.wallMs); slices.Equal(soldAs, e.units.SoldAs()) {
+		e.units.Recompute()
+	} else {
+		e.units.SetSpec(e.spec, soldAs)
 	}
-	for _, e := range s.events {
+	if e.queue != nil {
+		e.queue.rebuild(e.id)
+	}
+}
+
+// linkEvents links new events to the other dates of their shows, and seasons to their games.
+func (m *Machine) linkEvents(events []*event) {
+	for e := range m.state.eachEvent {
 		m.linkDates(e)
 	}
-	for _, e := range s.events[first:] {
+	for _, e := range events {
 		if e.season != nil {
 			m.linkGames(e)
 		}
@@ -276,9 +292,9 @@ func (q *queueRecord) rebuild(event holdfast.EventID) {
 	}
 }
 
-func (m *Machine) rebuildBuyers(added *recordSlots) {
+func (m *Machine) rebuildBuyers(added container.NewSlots[buyerSlot]) {
 	s := &m.state
-	for slot, b := range container.Among(&s.buyers, added.buyers) {
+	for slot, b := range container.Among(&s.buyers, added) {
 		m.buyerByID.Add(m.hashBuyer(b.Event, b.ID), slot)
 		m.coolDownsEndAt = max(m.coolDownsEndAt, b.CoolDownUntil)
 		state, isQueued := b.queueState()
@@ -296,20 +312,23 @@ func (m *Machine) rebuildBuyers(added *recordSlots) {
 	}
 }
 
-func (m *Machine) rebuildWaitlists(events []*event, added *recordSlots) {
-	for slot, r := range container.Among(&m.state.waitlist, added.waitlist) {
+func (m *Machine) rebuildWaitlists(added container.NewSlots[waitlistSlot]) {
+	for slot, r := range container.Among(&m.state.waitlist, added) {
 		e := m.state.events[r.Event]
 		e.waitlist = append(e.waitlist, slot)
 		m.indexWaitlistEntry(r, slot)
 	}
+}
+
+func (m *Machine) sortWaitlists(events []*event) {
 	for _, e := range events {
 		slices.SortFunc(e.waitlist, m.compareWaitlist)
 	}
 }
 
-func (m *Machine) rebuildHolds(added *recordSlots) {
+func (m *Machine) rebuildHolds(added container.NewSlots[holdSlot]) {
 	s := &m.state
-	for slot, h := range container.Among(&s.holds, added.holds) {
+	for slot, h := range container.Among(&s.holds, added) {
 		if h.ID.IsReservation() {
 			continue
 		}
@@ -327,14 +346,17 @@ func (m *Machine) rebuildHolds(added *recordSlots) {
 			s.holds.Edit(slot).UsesCode = usesCode
 		}
 	}
-	for slot, r := range container.Among(&s.baskets, added.baskets) {
+}
+
+func (m *Machine) rebuildBaskets(added container.NewSlots[basketSlot]) {
+	for slot, r := range container.Among(&m.state.baskets, added) {
 		m.basketByHold[r.Hold] = slot
 	}
 }
 
-func (m *Machine) rebuildOrders(added *recordSlots) {
+func (m *Machine) rebuildOrders(added container.NewSlots[orderSlot]) {
 	s := &m.state
-	for slot, o := range container.Among(&s.orders, added.orders) {
+	for slot, o := range container.Among(&s.orders, added) {
 		e := s.eventOf(o)
 		e.orders = append(e.orders, slot)
 		s.putOrderInto(&e.problems, slot)
@@ -349,9 +371,9 @@ func (m *Machine) rebuildOrders(added *recordSlots) {
 	}
 }
 
-func (m *Machine) rebuildPurchases(added *recordSlots) {
+func (m *Machine) rebuildPurchases(added container.NewSlots[purchaseSlot]) {
 	s := &m.state
-	for slot, p := range container.Among(&s.purchases, added.purchases) {
+	for slot, p := range container.Among(&s.purchases, added) {
 		index := s.traitIndexOf(p)
 		index.add(slot, &p.Traits)
 		for card := range s.cards.Backward(p.OtherCards) {
@@ -364,20 +386,23 @@ func (m *Machine) rebuildPurchases(added *recordSlots) {
 	}
 }
 
-func (m *Machine) rebuildPayments(added *recordSlots) {
+func (m *Machine) rebuildPayments(added container.NewSlots[paymentSlot]) {
 	s := &m.state
-	for slot, p := range container.Among(&s.payments, added.payments) {
+	for slot, p := range container.Among(&s.payments, added) {
 		m.indexPayment(slot)
 		s.events[p.Event].problems.disputes.put(slot, p.hasUndecidedDispute())
 	}
-	for slot, p := range container.Among(&s.promos, added.promos) {
+}
+
+func (m *Machine) rebuildPromos(added container.NewSlots[promoSlot]) {
+	for slot, p := range container.Among(&m.state.promos, added) {
 		m.promoByCode.Add(m.hashPromo(p.Event, p.Code), slot)
 	}
 }
 
-func (m *Machine) rebuildOutbox(added *recordSlots) {
+func (m *Machine) rebuildOutbox(added container.NewSlots[effectSlot]) {
 	s := &m.state
-	for slot, x := range container.Among(&s.effects, added.effects) {
+	for slot, x := range container.Among(&s.effects, added) {
 		m.effectByID.Add(m.hashEffect(x.ID), slot)
 		m.indexEmail(slot)
 		s.effectLists.Add(&s.events[x.Event].effects, slot)
@@ -385,13 +410,18 @@ func (m *Machine) rebuildOutbox(added *recordSlots) {
 	}
 }
 
-func (m *Machine) rebuildPersons(added *recordSlots) {
+func (m *Machine) rebuildPersons(added container.NewSlots[personSlot]) {
 	s := &m.state
-	for slot, p := range container.Among(&s.persons, added.persons) {
+	for slot, p := range container.Among(&s.persons, added) {
 		m.personByHold.Add(container.HashID(m.hashSeed, p.Hold), slot)
 		m.indexOfferedTo(slot)
 	}
-	for slot, o := range container.Among(&s.orders, added.orders) {
+}
+
+// linkPersons needs the index of personal data.
+func (m *Machine) linkPersons(added container.NewSlots[orderSlot]) {
+	s := &m.state
+	for slot, o := range container.Among(&s.orders, added) {
 		if person := m.findPerson(s.holds.At(o.Hold).ID); person != o.Person {
 			s.orders.Edit(slot).Person = person
 		}
@@ -405,17 +435,13 @@ func (m *Machine) rebuildPersons(added *recordSlots) {
 	}
 }
 
-// rebuildScans needs the index of order codes.
-func (m *Machine) rebuildScans(events []*event) {
-	for _, e := range events {
-		for slot, x := range e.scans.All() {
-			var g guest
-			if x.Known {
-				g = m.findGuest(e, x.Ticket)
-			}
-			m.linkScan(e, slot, &g)
-		}
+// rebuildScan needs the index of order codes, and the event's earlier scans.
+func (m *Machine) rebuildScan(e *event, slot scanSlot) {
+	var g guest
+	if x := e.scans.At(slot); x.Known {
+		g = m.findGuest(e, x.Ticket)
 	}
+	m.linkScan(e, slot, &g)
 }
 
 func (b *ballot) rebuild(host holdfast.EventID) {

@@ -60,5 +60,7 @@ func DefaultLimits() *holdfast.ShardLimits {
 		OrderSweepBacklogMax: orderSweepBacklogMax,
 		BallotStepsMax:       ballotStepsMax,
 		LostEmailsMax:        lostEmailsMax,
+		CopiedRecordsMax:     copiedRecordsMax,
+		JobItemsMax:          jobItemsMax,
 	}
 }

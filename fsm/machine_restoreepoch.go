@@ -25,7 +25,7 @@ func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
 		return holdfast.RestoreEpochStale
 	case c.RestoreEpoch == m.state.restoreEpoch && !(m.state.pausedAfterRestore && c.Reconciled):
 		if m.state.pausedAfterRestore && c.EndVoucherPayments {
-			for _, e := range m.state.events {
+			for e := range m.state.eachEvent {
 				m.removeVouchersAfterRestore(e, true)
 			}
 		}
@@ -44,7 +44,7 @@ func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
 	if !c.Reconciled && m.state.clusterVersion >= 2 {
 		m.distrustPendingRefunds()
 	}
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		m.updateTurnClock(e)
 		m.removeVouchersAfterRestore(e, c.Reconciled)
 		if c.Reconciled {

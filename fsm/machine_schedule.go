@@ -72,7 +72,7 @@ func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {
 // updateNextScheduled sets m.nextScheduledMs to the time of the earliest scheduled change of any event.
 func (m *Machine) updateNextScheduled() {
 	m.nextScheduledMs = 0
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		if at := e.nextScheduledMs(m.state.wallMs); at != 0 && (m.nextScheduledMs == 0 || at < m.nextScheduledMs) {
 			m.nextScheduledMs = at
 		}
@@ -84,7 +84,7 @@ func (m *Machine) applyDueSchedules() {
 	if m.nextScheduledMs == 0 || m.nextScheduledMs > m.state.wallMs {
 		return
 	}
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		m.applySchedule(e)
 	}
 	m.settleSeasons()

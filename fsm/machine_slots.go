@@ -7,7 +7,7 @@ import (
 
 // Records refer to each other by slot: the number of a record in its table, where 0 means none. Each table has a type
 // of its own for it, so that using a slot in another table does not compile. Slots are reused, and those of the
-// shard's own tables change when an event enters or leaves its memory.
+// shard's own tables can change when an event enters or leaves its memory.
 type (
 	holdSlot        = seating.HoldSlot // in state.holds
 	orderSlot       uint32             // in state.orders

@@ -69,7 +69,9 @@ type state struct {
 //
 // A record refers by slot only to records of its own show, so a show can leave with all of them.
 type eventRecords struct {
-	events         []*event // in order of creation or arrival
+	events         []*event     // in order of creation or arrival; nil if vacant, so use eachEvent
+	vacant         []eventIndex // sorted; replaced, never changed
+	reserved       slotReservation
 	images         images.Store
 	holds          container.Slab[holdSlot, holdRecord]
 	orders         container.Slab[orderSlot, orderRecord]
@@ -140,6 +142,9 @@ func (s *eventRecords) freezeRecords(pin *container.Pin, events []*event) eventR
 	view := *s
 	view.events = make([]*event, len(s.events))
 	for _, e := range events {
+		if e == nil {
+			continue
+		}
 		frozen := *e
 		frozen.units = e.units.Freeze(pin)
 		frozen.queue = e.queue.freeze(pin)
@@ -228,7 +233,7 @@ type holdRecord struct {
 // orderRecord has the fields of an order that are not in its holdRecord. Orders take most of the memory in a long sale,
 // so rarely used fields are in orderDetails, which keeps this record at 128 bytes.
 //
-// Orders are never deleted, and an event's orders have rising slots in the order of sale. An order and its hold refer
+// Orders leave only with their show, and an event's orders have rising slots in the order of sale. An order and its hold refer
 // to each other. Its code is unique in its event, and its payment has bought no other order.
 type orderRecord struct {
 	SoldAtMs int64         // time of the sale, in Unix milliseconds

@@ -9,11 +9,11 @@ func (m *Machine) Usage() []holdfast.Usage {
 	}
 	shard := m.shard.String()
 	all := []holdfast.Usage{
-		usage("events_in_memory", shard, len(m.state.events), m.state.limits.EventsInMemoryMax),
+		usage("events_in_memory", shard, m.state.eventCount(), m.state.limits.EventsInMemoryMax),
 		usage("images", shard, m.imagesInUse(), m.state.limits.ImagesMax),
 		usage("images_in_memory", shard, m.state.images.Len(), imagesInMemoryFactor*m.state.limits.ImagesMax),
 	}
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		if e.isFinished() {
 			continue
 		}

@@ -48,7 +48,7 @@ func (s *state) beginsPurchase(o *orderRecord) bool {
 // recountSums replaces those sums of the events that were counted at cluster version 1. The keys of the sums stay the same.
 func (s *state) recountSums() {
 	x := new(orderindex.New())
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		for _, o := range s.ordersOf(e) {
 			if o.Kind == holdfast.SoldElsewhere || o.Purchase != 0 && s.purchases.At(o.Purchase).Changes != 0 {
 				s.indexSums(x, e)

@@ -240,7 +240,7 @@ func (m *Machine) dropOfferOf(id holdfast.HoldID) {
 	if !id.IsEmailedOffer() {
 		return
 	}
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		i := slices.IndexFunc(e.waitlist, func(r waitlistSlot) bool { return m.state.waitlist.At(r).Offer == id })
 		if i >= 0 {
 			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)

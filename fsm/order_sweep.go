@@ -1,10 +1,12 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file works through all orders of an event after a change: it notifies their buyers, and refunds them if the
@@ -136,8 +138,9 @@ func (m *Machine) continueOrderSweeps() {
 	if !m.orderSweepRunning {
 		return
 	}
+	m.finishRetiring()
 	budget := sweepBudget{changes: m.state.limits.OrderSweepChangesMax, scans: m.state.limits.OrderSweepScansMax}
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		for i, reason := range sweepReasons {
 			if lead := (dateSweep{&e.orderSweeps[i], e, reason}); lead.running() && budget.remains() {
 				m.advanceSweeps(m.state.sweepsInStep(lead), &budget)
@@ -145,7 +148,7 @@ func (m *Machine) continueOrderSweeps() {
 		}
 		e.finishMessage()
 	}
-	m.orderSweepRunning = slices.ContainsFunc(m.state.events, func(e *event) bool { return e.orderSweeps.running() })
+	m.orderSweepRunning = m.state.hasEventThat(func(e *event) bool { return e.orderSweeps.running() })
 }
 
 // advanceSweeps runs sweeps that are in step until they end, one must pause, or the budget is used up.
@@ -153,11 +156,13 @@ func (m *Machine) advanceSweeps(group []dateSweep, budget *sweepBudget) {
 	mustPause := func(a dateSweep) bool { return !m.orderSweepMayContinue(a.date) }
 	for len(group) > 0 && budget.remains() && !slices.ContainsFunc(group, mustPause) {
 		budget.scans -= len(group)
-		if order := group[0].next; m.state.orders.Has(order) {
+		order := group[0].next
+		if m.state.orders.Has(order) {
 			budget.changes -= m.sweepPurchase(group, order)
 		}
+		next := cmp.Or(orderSlot(container.SlotsOf(&m.state.orders).After(uint32(order))), m.nextOrderSlot()) // past any gap
 		for _, a := range group {
-			a.next++
+			a.next = min(max(next, order+1), a.end)
 		}
 		group = slices.DeleteFunc(group, func(a dateSweep) bool { return !a.running() })
 	}

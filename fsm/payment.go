@@ -196,7 +196,7 @@ func (m *Machine) sweepPayments(commandCount int) {
 		if m.state.paymentSweepCursor > payments.Last() {
 			m.state.paymentSweepCursor = 1
 		}
-		if slot := m.state.paymentSweepCursor; payments.Has(slot) && m.state.paymentExpired(payments.At(slot)) &&
+		if slot := m.state.paymentSweepCursor; m.state.hasPayment(slot) && m.state.paymentExpired(payments.At(slot)) &&
 			!m.isCurrentAttempt(payments.At(slot)) {
 			m.retirePayment(slot)
 		}

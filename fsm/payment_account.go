@@ -33,7 +33,7 @@ func (m *Machine) setAccount(c *command.SetAccount) holdfast.Outcome {
 		s.disconnected = slices.Concat(s.disconnected[forgotten:], []string{c.Account})
 	}
 	var refunds []holdfast.EffectID
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		if !e.paymentRules.Enabled() || e.paymentRules.Account != c.Account {
 			continue
 		}

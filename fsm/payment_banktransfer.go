@@ -154,7 +154,7 @@ func (m *Machine) newBankReference(c *command.BeginBankTransfer) holdfast.BankRe
 	for try := uint64(0); ; try++ {
 		sum := hashdomain.BankReference.Sum(c.Hold[:], c.EmailHash[:], binary.BigEndian.AppendUint64(nil, try))
 		reference := holdfast.BankReference(binary.BigEndian.Uint64(sum[:])%holdfast.BankReferenceMax + 1)
-		if !slices.ContainsFunc(m.state.events, func(e *event) bool { return !e.expected.byReference[reference].IsZero() }) {
+		if !m.state.hasEventThat(func(e *event) bool { return !e.expected.byReference[reference].IsZero() }) {
 			return reference
 		}
 	}
@@ -352,7 +352,7 @@ func answerBankTransfers(m *Machine, c *query.Call, q query.BankTransfersRequest
 	organizations := m.state.organizationsFor(c, q.Organization)
 	part, err := newPart[[]query.EventTransfer](&m.state, m.shard, organizations)
 	isForAll := c.User.Role == holdfast.NoRole && q.Organization == "" // an organization may have no order yet
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		if e.bankTransferCount() > 0 && (isForAll || slices.Contains(organizations, e.spec.Organization)) {
 			for _, x := range e.selectTransfers(&q) {
 				part.Answer = append(part.Answer, query.EventTransfer{Event: e.id, Name: e.spec.Name, PaymentLink: m.expectedView(c, e, x)})
@@ -363,7 +363,7 @@ func answerBankTransfers(m *Machine, c *query.Call, q query.BankTransfersRequest
 }
 
 func answerTransfersOfAddress(m *Machine, c *query.Call, q query.TransfersOfAddressRequest) (found []query.EventTransfer, _ error) {
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		if e.expected.addresses[q.EmailHash] == 0 {
 			continue
 		}

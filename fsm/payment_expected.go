@@ -280,7 +280,7 @@ func (e *event) hasValidExpected() bool {
 
 // checkExpected checks that the state of each expected payment is that of its hold, and adds the open ones to the uses of promotions.
 func (c *checker) checkExpected(uses map[promoRecord]uint32) {
-	for _, e := range c.state.events {
+	for e := range c.state.eachEvent {
 		c.require(len(e.Expected)-e.bankTransferCount() <= holdfast.PaymentLinksMax && e.bankTransferCount() <= holdfast.BankTransfersMax,
 			RuleEvent, "%s has %d links and transfers", e.id, len(e.Expected))
 		for _, x := range e.Expected {

@@ -114,6 +114,6 @@ func (s *state) metadataIn(r metadataRecord) holdfast.Metadata {
 }
 
 func (c *eventCopy) copyMetadata(r metadataRecord) metadataRecord {
-	r.First = putChunks(&c.to.chunks, readChunks(&c.from.chunks, r.First, int(r.Bytes), nil))
+	r.First = c.copyChunks(r.First, int(r.Bytes))
 	return r
 }

@@ -109,7 +109,7 @@ func (s *state) allNotes() (notes []noteRecord) {
 func (c *eventCopy) copyNotes(list container.Chain[noteRecord]) container.Chain[noteRecord] {
 	notes := c.from.notes.Values(list)
 	for i, note := range notes {
-		notes[i].First = putChunks(&c.to.chunks, readChunks(&c.from.chunks, note.First, note.size(), nil))
+		notes[i].First = c.copyChunks(note.First, note.size())
 	}
 	return c.to.notes.Add(notes)
 }

@@ -203,39 +203,31 @@ func (e *event) facts() eventFacts {
 		vouchers: e.spec.Vouchers.Enabled}
 }
 
-// indexedEvent is what a coldDate keeps for the index across events.
-type indexedEvent struct {
-	eventFacts
-	digest uint64 // of the event's records in the index, which Check cannot compute anew
-}
-
-// indexOfCodes returns an index that has only the order codes of these events. The shard's index has them while the events
-// are offloaded. For an event in memory, Machine.orderByCode finds them, which saves each sale the work.
-func (s *state) indexOfCodes(events []*event) *orderindex.Index {
-	x := new(orderindex.New())
+// codesOf returns the order codes of some events, sorted. The shard's index has them while the events are offloaded. For
+// an event in memory, Machine.orderByCode finds them, which saves each sale the work.
+func (s *state) codesOf(events []*event) (codes []orderindex.Code) {
 	for _, e := range events {
 		for _, o := range s.ordersOf(e) {
-			x.AddCode(o.Code, e.id)
-			x.AddCode(candidateCode(s.holds.At(o.Hold).ID, 0), e.id) // for a search by id; nearly always the same code
+			codes = append(codes, orderindex.Code{Code: o.Code, Event: e.id})
+			if byID := candidateCode(s.holds.At(o.Hold).ID, 0); byID != o.Code { // for a search by id
+				codes = append(codes, orderindex.Code{Code: byID, Event: e.id})
+			}
 		}
+	}
+	slices.SortFunc(codes, orderindex.Code.Compare)
+	return slices.Compact(codes)
+}
+
+// indexOfCodes returns an index that has only these codes.
+func indexOfCodes(codes []orderindex.Code) *orderindex.Index {
+	x := new(orderindex.New())
+	for _, c := range codes {
+		x.AddCode(c.Code, c.Event)
 	}
 	return x
 }
 
-// indexForOffload completes the index for dates that are about to be offloaded, and returns the digest of each. own is
-// their indexOf.
-func (s *state) indexForOffload(dates []*event, own *orderindex.Index) map[holdfast.EventID]uint64 {
-	codes := s.indexOfCodes(dates)
-	s.orderIndex.Add(codes)
-	digests := own.Digests()
-	ofCodes := codes.Digests()
-	for _, date := range dates {
-		digests[date.id] += ofCodes[date.id] // a digest is a sum over records
-	}
-	return digests
-}
-
-func (x *indexedEvent) fields(c *wire.Codec) {
+func (x *eventFacts) fields(c *wire.Codec) {
 	wire.Text(c, 1, &x.show.Organization)
 	wire.Text(c, 2, &x.show.Name)
 	wire.Text(c, 3, &x.name)
@@ -243,5 +235,4 @@ func (x *indexedEvent) fields(c *wire.Codec) {
 	wire.Text(c, 5, &x.currency)
 	c.Bool(6, &x.test)
 	wire.Int(c, 7, &x.orders)
-	wire.Uint(c, 8, &x.digest)
 }

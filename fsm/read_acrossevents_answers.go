@@ -45,7 +45,7 @@ func (s *state) factsOf(e *event, id holdfast.EventID) eventFacts {
 		return e.facts()
 	}
 	if cold := s.coldDates.of(id); cold != nil {
-		return cold.indexed.eventFacts
+		return cold.facts
 	}
 	return eventFacts{}
 }

@@ -71,8 +71,9 @@ func (m *Machine) hasAttended(id holdfast.EventID, q *query.AttendeeRequest) (ha
 	isInTime := func(startsMs int64) bool { return startsMs != 0 && startsMs < q.BeforeMs }
 	if e == nil {
 		date := s.coldDates.of(id)
-		_, has = slices.BinarySearch(date.attendees.prefixes, hashPrefix(q.EmailHash))
-		return isInTime(date.StartsMs) && (has || !date.attendees.areKnown)
+		attendees := date.attendees()
+		_, has = slices.BinarySearch(attendees.prefixes, hashPrefix(q.EmailHash))
+		return isInTime(date.StartsMs) && (has || !attendees.areKnown)
 	}
 	if isInTime(e.listing().StartsMs) {
 		for position := range s.orderIndex.OrdersWithAddress(q.EmailHash, id) {

@@ -126,7 +126,7 @@ func answerAttention(m *Machine, c *query.Call, q query.AttentionRequest) (query
 		part.Answer = append(part.Answer, query.EventAttention{ID: id, Name: name, Title: l.Title, StartsMs: l.StartsMs,
 			TimeZone: l.TimeZone, Attention: a})
 	}
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		if !isAsked(e.spec.Organization) || e.spec.Status == eventspec.StatusDeleted {
 			continue
 		}
@@ -139,8 +139,8 @@ func answerAttention(m *Machine, c *query.Call, q query.AttentionRequest) (query
 		if cold.problems.invoicesDueMs < q.NowMs {
 			a.OverdueInvoices = int(cold.problems.openInvoices)
 		}
-		if a != (view.Attention{}) && isAsked(cold.indexed.show.Organization) {
-			add(cold.Event, cold.indexed.name, cold.Listing, a)
+		if a != (view.Attention{}) && isAsked(cold.facts.show.Organization) {
+			add(cold.Event, cold.facts.name, cold.Listing, a)
 		}
 	}
 	slices.SortFunc(part.Answer, func(a, b query.EventAttention) int { return cmp.Compare(b.ID, a.ID) })

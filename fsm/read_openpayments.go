@@ -12,7 +12,7 @@ import (
 
 func answerOpenPayments(m *Machine, c *query.Call, q query.OpenPaymentsRequest) (page []query.OpenPayment, _ error) {
 	var events []*event
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		isLeft := q.After.Event == 0 || e.id <= q.After.Event
 		if len(e.Expected) > 0 && isLeft && (q.Organization == "" || q.Organization == e.spec.Organization) {
 			events = append(events, e)

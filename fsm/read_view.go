@@ -66,7 +66,7 @@ func (m *Machine) HasTimers() bool {
 		m.state.commandOutcomes.Len() > 0 || m.hasUnfinishedImports ||
 		m.coolDownsEndAt > m.state.clock || slices.ContainsFunc(m.ballots, m.hasWork) ||
 		slices.ContainsFunc(m.renewals, m.renewalHasWork) ||
-		slices.ContainsFunc(m.state.events, func(e *event) bool {
+		m.state.hasEventThat(func(e *event) bool {
 			return m.hasOpenTurns(e) || m.orderSweepMayContinue(e)
 		})
 }
@@ -74,7 +74,7 @@ func (m *Machine) HasTimers() bool {
 // Stats counts the machine's records.
 func (m *Machine) Stats() Stats {
 	return Stats{
-		Events:          len(m.state.events),
+		Events:          m.state.eventCount(),
 		Holds:           m.unsoldHoldCount(),
 		Orders:          m.state.orders.Len(),
 		Payments:        m.state.payments.Len(),
@@ -90,7 +90,7 @@ func (m *Machine) unsoldHoldCount() int { return m.state.holds.Len() - m.state.o
 // Events returns all events ordered by id.
 func (m *Machine) Events() []view.Event {
 	views := make([]view.Event, 0, len(m.state.events))
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		views = append(views, m.eventView(e))
 	}
 	slices.SortFunc(views, func(a, b view.Event) int { return cmp.Compare(a.ID, b.ID) })
@@ -100,7 +100,7 @@ func (m *Machine) Events() []view.Event {
 // Specs returns the unfinished events with only ID, Version and Spec filled in, which is cheaper than Events. The caller must not
 // modify the specs.
 func (m *Machine) Specs() (all []view.Event) {
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		if !e.isFinished() {
 			all = append(all, view.Event{EventRef: e.ref(), Version: e.version, Spec: *e.spec})
 		}
@@ -320,7 +320,7 @@ type QueuedEvent struct {
 // EventsWithQueue returns the events that are configured to have a waiting room, in order of creation. It leaves out
 // drafts, dates that use the queue of another, and events that are over unless others still use theirs.
 func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		if !e.queueSpec.Enabled || e.spec.Status == eventspec.StatusDraft || m.state.roomOf(e) != e {
 			continue
 		}

@@ -19,7 +19,7 @@ const (
 // listRenewals computes Machine.renewals.
 func (m *Machine) listRenewals() {
 	m.renewals = nil
-	for _, e := range m.state.events {
+	for e := range m.state.eachEvent {
 		if e.renewal != nil && e.renewal.State != holdfast.RenewalEnded {
 			m.renewals = append(m.renewals, e.index)
 		}

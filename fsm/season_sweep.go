@@ -120,7 +120,7 @@ func (m *Machine) sweepCancelledGamesFor(e *event, order orderSlot) {
 
 // findGame returns the event with an id, or nil. It needs nothing that is derived.
 func (s *state) findGame(id holdfast.EventID) *event {
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		if e != nil && e.id == id {
 			return e
 		}

@@ -30,7 +30,7 @@ func (s *state) datesByShow() map[eventspec.ShowKey][]holdfast.EventID {
 			shows[key] = append(shows[key], date.Event)
 		}
 	}
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		if e.spec.Status != eventspec.StatusDeleted {
 			key := e.spec.ShowKey()
 			shows[key] = append(shows[key], e.id)

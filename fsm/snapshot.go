@@ -94,6 +94,9 @@ func Restore(cfg Config, r io.Reader) (_ *Machine, err error) {
 		return nil, inconsistent(err)
 	}
 	m.rebuildDerived(everything)
+	if m.state.reserved.show != 0 {
+		m.startArrival()
+	}
 	return m, nil
 }
 
@@ -163,7 +166,7 @@ func (s *state) validate() error {
 		return fmt.Errorf("the sweep is at buyer %d of %d", s.buyerSweepCursor, s.buyers.Last())
 	}
 	seen := map[holdfast.EventID]bool{}
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		if seen[e.id] || s.coldDates.of(e.id) != nil {
 			return fmt.Errorf("%s exists twice", e.id)
 		}
@@ -196,16 +199,17 @@ func (s *state) validate() error {
 		}
 	}
 	for slot, b := range s.buyers.All() {
-		if int(b.Event) >= len(s.events) || b.NewestHold != 0 && !s.holds.Has(b.NewestHold) {
+		if !s.hasEvent(b.Event) || b.NewestHold != 0 && !s.holds.Has(b.NewestHold) {
 			return fmt.Errorf("the buyer in slot %d has an invalid event (%d) or hold (slot %d)",
 				slot, b.Event, b.NewestHold)
 		}
 	}
-	if err := cmp.Or(s.validateQueues(), s.validateBallots(), s.validateCold(), s.validateSeasons(), s.validateExternal()); err != nil {
+	if err := cmp.Or(s.validateQueues(), s.validateBallots(), s.validateCold(), s.validateSeasons(), s.validateExternal(),
+		s.validateReserved()); err != nil {
 		return err
 	}
 	units := func(event eventIndex) int {
-		if int(event) >= len(s.events) {
+		if !s.hasEvent(event) {
 			return 0
 		}
 		return s.events[event].units.Len()
@@ -223,7 +227,7 @@ func (s *state) validate() error {
 }
 
 func (s *state) validHold(slot holdSlot, h *holdRecord) bool {
-	if _, known := unitStateFor(h.State); !known || int(h.Event) >= len(s.events) || !s.buyers.Has(h.Buyer) {
+	if _, known := unitStateFor(h.State); !known || !s.hasEvent(h.Event) || !s.buyers.Has(h.Buyer) {
 		return false
 	}
 	e := s.events[h.Event]

@@ -168,7 +168,7 @@ func (b *ballot) isValidWish(w *entryWish) bool {
 
 // validateBallots checks that each ballot's next step finds what it refers to.
 func (s *state) validateBallots() error {
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		for _, b := range e.ballots {
 			n := &b.next
 			isValid := b.state >= holdfast.BallotOpen && b.state <= holdfast.BallotAbandoned &&
@@ -186,7 +186,7 @@ func (s *state) validateBallots() error {
 
 func (s *state) hasSealedDates(b *ballot) bool {
 	for i, id := range b.sealedDates {
-		at := slices.IndexFunc(s.events, func(e *event) bool { return e.id == id })
+		at := slices.IndexFunc(s.events, func(e *event) bool { return e != nil && e.id == id })
 		if at < 0 || !s.events[at].takesPartIn(&b.key) || i < len(b.seatingPlans) && !b.seatingPlans[i].hasPartsOf(s.events[at]) {
 			return false
 		}

@@ -6,7 +6,9 @@ import (
 	"io"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/format10"
+	"github.com/holdfast-db/holdfast/internal/process/invariant"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/wire"
 )
@@ -123,4 +125,22 @@ func (m *Machine) convertExports() error {
 // of an earlier release has written the show in its own format, and a quorum has that file.
 func (m *Machine) trustsLoggedHash(show *ColdShow) bool {
 	return show.hasExport && m.state.clusterVersion < command.ClusterVersion
+}
+
+// convertColdShow stores a show whose last part has arrived, and whose export is in an older format.
+func (m *Machine) convertColdShow(received *ColdShow) holdfast.Outcome {
+	shard := m.shard
+	file := received.File()
+	opened, err := file.Open(shard, file.Data)
+	if err != nil {
+		return holdfast.EventConflict
+	}
+	show := received.withExport(shard, func() *state {
+		again, err := file.Open(shard, file.Data)
+		invariant.Require(err == nil, "an export cannot be opened again: %v", err)
+		return &again.state
+	})
+	m.opened = &openedShow{show: show, open: func() (*Machine, error) { return opened, nil }}
+	m.state.coldShows = m.state.coldShows.with(show)
+	return holdfast.OK
 }

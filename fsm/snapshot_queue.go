@@ -270,7 +270,7 @@ func (s *state) validateQueues() error {
 		}
 	}
 	for slot, r := range s.waitlist.All() {
-		if int(r.Event) >= len(s.events) || s.events[r.Event].queue == nil && r.Offer.IsZero() ||
+		if !s.hasEvent(r.Event) || s.events[r.Event].queue == nil && r.Offer.IsZero() ||
 			!s.buyers.Has(r.Buyer) || s.buyers.At(r.Buyer).WaitlistSlot != slot ||
 			s.buyers.At(r.Buyer).Event != r.Event || r.Count == 0 {
 			return fmt.Errorf("invalid waitlist entry in slot %d: %+v", slot, *r)

@@ -178,7 +178,7 @@ func (s *state) validatePayments() error {
 	}
 	chunks := 0
 	for slot, p := range s.payments.All() {
-		if int(p.Event) >= len(s.events) || p.Order != 0 && !s.orders.Has(p.Order) ||
+		if !s.hasEvent(p.Event) || p.Order != 0 && !s.orders.Has(p.Order) ||
 			p.Effect != 0 && !s.effects.Has(p.Effect) ||
 			p.SeatCount > holdfast.UnitsPerOrderMax ||
 			p.Capture < holdfast.CaptureManual ||
@@ -197,7 +197,7 @@ func (s *state) validatePayments() error {
 		}
 	}
 	for slot, x := range s.effects.All() {
-		if int(x.Event) >= len(s.events) || x.Payment != 0 && !s.payments.Has(x.Payment) ||
+		if !s.hasEvent(x.Event) || x.Payment != 0 && !s.payments.Has(x.Payment) ||
 			x.Order != 0 && !s.orders.Has(x.Order) ||
 			x.Payment == 0 && x.Order == 0 && x.Subject.isZero() ||
 			x.State < holdfast.EffectPending ||
@@ -213,7 +213,7 @@ func (s *state) validatePayments() error {
 		}
 	}
 	for slot, p := range s.promos.All() {
-		if int(p.Event) >= len(s.events) {
+		if !s.hasEvent(p.Event) {
 			return fmt.Errorf("the promotion code in slot %d has the invalid event %d", slot, p.Event)
 		}
 	}

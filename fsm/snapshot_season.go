@@ -58,6 +58,9 @@ func (t *seasonTicket) fields(c *wire.Codec) {
 // validateSeasons checks the references of seasons. The orders must be valid.
 func (s *state) validateSeasons() error {
 	for index, e := range s.events {
+		if e == nil {
+			continue
+		}
 		if e.spec.IsSeason() != (e.season != nil) {
 			return fmt.Errorf("%s is a season only in its description, or only in its records", e.id)
 		}
@@ -73,7 +76,7 @@ func (s *state) hasValidGames(r *season) bool {
 	var all holdfast.GameSet
 	for i, id := range r.Games {
 		isGame := func(e *event) bool { return e.id == id && e.season == nil }
-		if i >= holdfast.GamesMax || slices.Contains(r.Games[:i], id) || !slices.ContainsFunc(s.events, isGame) {
+		if i >= holdfast.GamesMax || slices.Contains(r.Games[:i], id) || !s.hasEventThat(isGame) {
 			return false
 		}
 		all = all.With(holdfast.GameIndex(i))

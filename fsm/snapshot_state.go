@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -102,6 +103,8 @@ func (s *state) machineFields(c *wire.Codec) {
 	wire.Uint(c, 5, &s.buyerSweepCursor)
 	wire.Int(c, 6, &s.commandOutcomes.Capacity)
 	wire.Uint(c, 7, &s.clusterVersion)
+	wire.Uints(c, 8, &s.vacant)
+	c.Group(9, func() { s.reserved.fields(c) })
 	if s.clusterVersion > command.ClusterVersion {
 		c.Fail("cluster version %d, this build knows %d: upgrade this node", s.clusterVersion, command.ClusterVersion)
 	}
@@ -115,12 +118,24 @@ func (s *state) restoredSeed() uint64 {
 }
 
 func (s *state) eventsField(c *wire.Codec, n wire.Number) {
-	wire.Records(c, n, s.events, (*event).fields, func(e event) {
-		if len(s.events) == eventIndexes {
+	vacant := s.vacant
+	skipVacant := func() {
+		for c.Reading() && len(vacant) > 0 && int(vacant[0]) == len(s.events) {
+			s.events = append(s.events, nil)
+			vacant = vacant[1:]
+		}
+	}
+	skipVacant()
+	wire.Records(c, n, slices.Collect(s.eachEvent), (*event).fields, func(e event) {
+		s.events = append(s.events, &e)
+		skipVacant()
+		if len(s.events) > eventIndexes {
 			c.Fail("more than %d events", eventIndexes)
 		}
-		s.events = append(s.events, &e)
 	})
+	if c.Reading() && len(vacant) > 0 {
+		c.Fail("the vacant event index %d is out of order", vacant[0])
+	}
 }
 
 func (e *event) fields(c *wire.Codec) {
@@ -172,7 +187,7 @@ func cborField(c *wire.Codec, n wire.Number, v any) {
 // that event. A reader gets the event, or nil after an error.
 func (s *state) eventOfRecord(c *wire.Codec, index eventIndex) *event {
 	wire.Uint(c, 1, &index)
-	if int(index) >= len(s.events) {
+	if !s.hasEvent(index) {
 		c.Fail("a record of event %d; there are %d events", index, len(s.events))
 	}
 	if !c.Writing() && !c.Reading() {
@@ -193,7 +208,7 @@ func (s *state) perEvent(c *wire.Codec, n wire.Number, has func(*event) bool, fi
 		}
 	}
 	for index, e := range s.events {
-		if c.Writing() && has(e) {
+		if c.Writing() && e != nil && has(e) {
 			c.Element(n, func() { element(eventIndex(index)) })
 		}
 	}

@@ -591,7 +591,7 @@ func countGuest(a *holdfast.Attendance, t *holdfast.Ticket, isOfSeason bool) {
 // was inside (I17).
 func (c *checker) checkScans() {
 	s := &c.state
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		for slot, x := range e.scans.All() {
 			var want *ticketRecord
 			g := c.findGuest(e, x.Ticket)

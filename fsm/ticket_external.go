@@ -397,7 +397,7 @@ func (s *state) validateExternal() error {
 			orders[e] = append(orders[e], o)
 		}
 	}
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		for r := range e.External.all() {
 			if int(r.Key.Position) >= len(orders[e]) || s.ticketSlot(orders[e][r.Key.Position], int(r.Key.Number)-1) == 0 ||
 				int(r.Seat) >= e.units.Len() {
@@ -415,7 +415,7 @@ func (c *checker) checkExternal() {
 		return
 	}
 	s := &c.state
-	for _, e := range s.events {
+	for e := range s.eachEvent {
 		codes := len(e.CodePool) + len(e.CodesSetAside)
 		for r := range e.External.all() {
 			codes += len(r.Codes)

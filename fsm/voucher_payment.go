@@ -262,7 +262,7 @@ func (e *topicRecords) hasValidVoucherUses() bool {
 
 // checkVoucherUses checks that each use will be settled.
 func (c *checker) checkVoucherUses() {
-	for _, e := range c.state.events {
+	for e := range c.state.eachEvent {
 		effects := map[holdfast.VoucherUseID]int{}
 		for _, x := range c.state.effectsOf(e) {
 			if x.Kind == holdfast.EffectVoucher {

@@ -32,22 +32,23 @@ const (
 	reloadsMax    = 64 // shows that wait for a reload; the clients of any others repeat their commands
 )
 
-// coldTasks passes what log entries ask for from the applier to keepColdFiles and runOffloads.
+// coldTasks passes what log entries ask for from the applier to keepColdFiles, runOffloads and runJobs.
 type coldTasks struct {
-	files                   *coldstore.Store
-	wakeFiles, wakeOffloads chan struct{}         // capacity 1
-	wanted                  chan holdfast.EventID // shows to reload
-	droppedAt               atomic.Uint64         // index of the last entry that finished an offload
+	files                             *coldstore.Store
+	wakeFiles, wakeOffloads, wakeJobs chan struct{}         // capacity 1
+	wanted                            chan holdfast.EventID // shows to reload
+	droppedAt                         atomic.Uint64         // index of the last entry that finished an offload
 }
 
 func newColdTasks(files *coldstore.Store) *coldTasks {
 	return &coldTasks{files: files, wakeFiles: make(chan struct{}, 1), wakeOffloads: make(chan struct{}, 1),
-		wanted: make(chan holdfast.EventID, reloadsMax)}
+		wakeJobs: make(chan struct{}, 1), wanted: make(chan holdfast.EventID, reloadsMax)}
 }
 
 func (t *coldTasks) wake() {
 	trySend(t.wakeFiles, struct{}{})
 	trySend(t.wakeOffloads, struct{}{})
+	trySend(t.wakeJobs, struct{}{})
 }
 
 // entryApplied blocks only if the entry has deleted an export that is not on this node's disk yet. So a node that
@@ -67,7 +68,7 @@ func (t *coldTasks) entryApplied(index uint64, changes fsm.ColdChanges) error {
 			return err
 		}
 	}
-	if changes.Offloaded || len(changes.Dropped) > 0 {
+	if changes.Offloaded || changes.HasJob || len(changes.Dropped) > 0 {
 		t.wake()
 	}
 	return nil
@@ -97,17 +98,34 @@ func (g *group) coldFiles() (all []*fsm.ColdFile) {
 
 // fileOf waits until the export of a show is built. If that panics, it halts the shard, as a panic in Apply does. The
 // caller must not hold the shard's lock.
-func (g *group) fileOf(show *fsm.ColdShow) (_ *fsm.ColdFile, err error) {
+func (g *group) fileOf(show *fsm.ColdShow) (file *fsm.ColdFile, err error) {
+	err = g.haltOnPanic(func() { file = show.File() })
+	return file, err
+}
+
+// haltOnPanic calls run without the shard's lock. It returns an error if the shard has halted.
+func (g *group) haltOnPanic(run func()) error {
+	if halt := g.markHaltOnPanic(run); halt != nil {
+		g.halt(halt)
+	}
+	if err := g.applier.haltErr.Load(); err != nil {
+		return err
+	}
+	return nil
+}
+
+// markHaltOnPanic calls run. If its panic is the first reason to halt the shard, the caller must pass the result to halt.
+func (g *group) markHaltOnPanic(run func()) (halt *haltCause) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			halt := &haltCause{index: g.raft.AppliedIndex(), reason: cause, stack: debug.Stack()}
-			if g.applier.haltErr.CompareAndSwap(nil, halt.toError(g.shard)) {
-				g.halt(halt)
+			first := &haltCause{index: g.raft.AppliedIndex(), reason: cause, stack: debug.Stack()}
+			if g.applier.haltErr.CompareAndSwap(nil, first.toError(g.shard)) {
+				halt = first
 			}
-			err = g.applier.haltErr.Load()
 		}
 	}()
-	return show.File(), nil
+	run()
+	return nil
 }
 
 // keepColdFiles is the goroutine that writes or fetches the files that this node lacks, replaces damaged ones, and

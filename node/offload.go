@@ -22,7 +22,7 @@ const (
 	OffloadAfterDefault = 30 * 24 * time.Hour
 
 	offloadCheckInterval = time.Minute // between two looks for shows that are due
-	// An offload stops its shard while it copies the events that stay. So the leader begins none while the shard has
+	// An offload takes seconds of CPU on every node. So the leader begins none while the shard has
 	// offloadHoldsMax holds, and pauses between two for offloadPauseFactor times as long as the last one took.
 	offloadHoldsMax    = 50
 	offloadPauseFactor = 4
@@ -86,6 +86,9 @@ func (g *group) offloadNext(ctx context.Context) (took time.Duration, done bool)
 		g.log.Info("could not offload an event yet", "shard", uint32(g.shard), "event", due.String(), "error", err)
 		return 0, false
 	}
+	if g.finishJobs(ctx) != nil {
+		return 0, false
+	}
 	return time.Since(began), true
 }
 
@@ -93,9 +96,12 @@ func (g *group) offloadNext(ctx context.Context) (took time.Duration, done bool)
 // must be called again. On a follower that is so until the leader has finished, because the follower may become leader.
 func (g *group) finishOffloads(ctx context.Context) (done bool) {
 	done = true
+	arriving := g.arrivingShow()
 	for _, cold := range g.coldFiles() {
 		switch {
 		case len(cold.Data) == 0:
+		case cold.Event != 0 && cold.Event == arriving: // FinishOffload would stop the shard to cancel the reservation
+			done = g.proposer.isServing() && g.reload(ctx, arriving) == nil && done
 		case !g.cold.files.Has(cold.Hash): // the shard would stand still until it is written: see entryApplied
 			done = false
 		case !g.proposer.isServing(), g.isUpgrading(), !g.quorumHas(cold), g.execute(ctx, cold.Event,
@@ -107,6 +113,15 @@ func (g *group) finishOffloads(ctx context.Context) (done bool) {
 		}
 	}
 	return done
+}
+
+func (g *group) arrivingShow() (show holdfast.EventID) {
+	_, _ = g.applier.withMachine(func(m machine) {
+		if sales, ok := m.(salesMachine); ok {
+			show = sales.Machine.Arriving()
+		}
+	})
+	return show
 }
 
 func (g *group) quorumHas(cold *fsm.ColdFile) bool {
@@ -138,16 +153,35 @@ func (g *group) reload(ctx context.Context, event holdfast.EventID) error {
 		return errors.New("its offload was under way during an upgrade: finalize the upgrade")
 	}
 	export, err := g.exportOf(ctx, cold)
-	for at := len(cold.Data); err == nil; at = min(at+command.MigrationPartBytesMax, len(export)) {
+	for at := len(cold.Data); err == nil && at < len(export); at += command.MigrationPartBytesMax {
 		end := min(at+command.MigrationPartBytesMax, len(export))
 		err = g.execute(ctx, event, &command.ReloadEvent{Hash: cold.Hash, Offset: uint32(at), Data: export[at:end]})
-		if err == nil && at == len(export) { // the last command has no data
-			g.log.Info("reloaded an event", "shard", uint32(g.shard), "event", event.String(), "dates", cold.Dates, "bytes", len(export))
-			return nil
-		}
 	}
-	if errors.Is(err, holdfast.EventConflict) {
+	if err == nil && !g.isUpgrading() {
+		err = g.prepareReturn(ctx, event)
+	}
+	if err == nil {
+		err = g.execute(ctx, event, &command.ReloadEvent{Hash: cold.Hash, Offset: uint32(len(export))})
+	}
+	switch {
+	case err == nil:
+		g.log.Info("reloaded an event", "shard", uint32(g.shard), "event", event.String(), "dates", cold.Dates, "bytes", len(export))
+	case errors.Is(err, holdfast.EventConflict):
 		return errors.New("another event of the shard has one of its holds or payments: migrate that event away")
 	}
 	return err
+}
+
+// prepareReturn opens a show's export and copies its records while the shard sells. The other replicas do so at the same time.
+func (g *group) prepareReturn(ctx context.Context, event holdfast.EventID) error {
+	if _, err := g.applier.withMachineExclusive(func(m machine) { m.(salesMachine).Machine.OpenAhead(event) }); err != nil {
+		return err
+	}
+	if err := g.finishJobs(ctx); err != nil {
+		return err
+	}
+	if err := g.execute(ctx, event, &command.ReloadEvent{Reserve: true}); err != nil {
+		return err
+	}
+	return g.finishJobs(ctx)
 }

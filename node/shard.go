@@ -182,6 +182,7 @@ func (g *group) start() (err error) {
 	g.goroutines.Go(func() { g.keepCaughtUp(ctx) })
 	g.goroutines.Go(func() { g.keepColdFiles(ctx) })
 	g.goroutines.Go(func() { g.runOffloads(ctx) })
+	g.goroutines.Go(func() { g.runJobs(ctx) })
 	return nil
 }
 

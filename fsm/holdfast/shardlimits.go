@@ -58,4 +58,6 @@ type ShardLimits struct {
 	OrderSweepBacklogMax int
 	BallotStepsMax       int
 	LostEmailsMax        int
+	CopiedRecordsMax     int
+	JobItemsMax          int
 }

@@ -20,7 +20,7 @@ automatically some time after the last date: see --offload-after of "node run". 
 refunded and erased.
 
 Each date must be over or cancelled, or have no time and a closed sale. It must have no pending capture, refund or email,
-and no open dispute. Other events of its shard pause for a moment, so do not run this during a large sale.`,
+and no open dispute. It takes CPU time on every node, so do not run this during a large sale.`,
 		Example: "  holdfast event offload hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {

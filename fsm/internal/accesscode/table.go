@@ -154,6 +154,9 @@ func (t *Table) Len(event EventIndex) int {
 	return int(t.counts[event])
 }
 
+// IsEmpty reports whether no event has a code.
+func (t *Table) IsEmpty() bool { return t.codes.Len() == 0 }
+
 // Put creates access codes with the given terms of use, or changes the terms of codes that already exist. If the table
 // has no room for the terms, Put returns false and changes nothing.
 func (t *Table) Put(event EventIndex, terms holdfast.CodeTerms, codes []holdfast.AccessCode) bool {

@@ -31,6 +31,8 @@ type Index struct {
 	sums      container.Sorted // see sums.go
 	// departed has the changes of events that have migrated to another shard, with the keys that they had: see Depart.
 	departed container.Sorted
+
+	codeChanges []*CodeChange // what codes may lack, the oldest first; replaced, never changed
 }
 
 // Order names an order by its event and its position in the order of sale, from 0. Unlike a slot, that stays the same
@@ -78,6 +80,7 @@ func (x *Index) Freeze(pin *container.Pin) Index {
 		changes:       x.changes.Freeze(pin),
 		sums:          x.sums.Freeze(pin),
 		departed:      x.departed.Freeze(pin),
+		codeChanges:   x.codeChanges,
 	}
 }
 
@@ -181,7 +184,7 @@ func (x *Index) EventsWithCode(code holdfast.OrderCode) (events []holdfast.Event
 	for record := range within(&x.codes, key[:], 4) {
 		events = append(events, holdfast.EventID(bigEndian.Uint32(record[4:])))
 	}
-	return events
+	return x.withCodeChanges(code, events)
 }
 
 func changeKey(organization uint32, c Change) (key [20]byte) {

@@ -91,7 +91,7 @@ func (x *Index) Fields(c *wire.Codec) {
 	wire.Uint(c, 1, &x.LastChange)
 	x.organizations.field(c, 2)
 	x.zones.field(c, 3)
-	wire.Array(c, 4, x.tables(), func(c *wire.Codec, n wire.Number, t *table) {
+	wire.Array(c, 4, x.settled().tables(), func(c *wire.Codec, n wire.Number, t *table) {
 		t.Field(c, n)
 		if c.Reading() && !t.hasKnownNames() {
 			c.Fail("a record of the order index has an unknown name")

@@ -28,6 +28,8 @@ type ReloadEvent struct {
 	Hash   [32]byte `cbor:"1,keyasint,omitzero"`  // SHA-256 of the whole export
 	Offset uint32   `cbor:"2,keyasint,omitzero"`  // position of Data in the export
 	Data   []byte   `cbor:"3,keyasint,omitempty"` // empty if the shard has the whole export already
+	// Reserve, without data, only prepares the return, so that the last command is quick even for a large show.
+	Reserve bool `cbor:"4,keyasint,omitzero"`
 }
 
 var _ = declare[ReloadEvent](28, "reload_event", role.Leader, long|forOffloaded)

@@ -105,6 +105,9 @@ func CopyChain[T any](to, from *Chains[T], c Chain[T], change func(*T)) (copied 
 	return copied
 }
 
+// DeleteChain removes the records of a list.
+func DeleteChain[T any](t *Chains[T], c Chain[T]) { t.Replace(&c, nil) }
+
 // Len returns the number of records in all lists.
 func (t *Chains[T]) Len() int { return t.nodes.inUse }
 

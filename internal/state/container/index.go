@@ -24,7 +24,13 @@ import (
 // Hashes are seeded, so that an attacker cannot slow down searches with colliding keys: see SeedFrom.
 //
 // The zero value is an empty index.
-type Index[S Slot] struct{ Cells }
+type Index[S Slot] struct {
+	Cells
+
+	// These are nil, except while records enter or leave their slab in steps: see slabmoves.go.
+	Has   func(slot S) bool // Find skips the slots for which it is false
+	OnAdd func(slot S)      // called by Add
+}
 
 // Cells is the part of an Index that does not depend on the type of its slots.
 type Cells struct {
@@ -58,12 +64,16 @@ func tableSize(n int) uint32 { return max(uint32(uint64(n)*5/4), tableSizeMin) }
 
 // NewIndex returns an index with room for about this number of records. pool may be nil.
 func NewIndex[S Slot](records int, pool *Pool[uint64]) Index[S] {
-	return Index[S]{Cells{current: hashTable{size: tableSize(records)}, pool: pool}}
+	return Index[S]{Cells: Cells{current: hashTable{size: tableSize(records)}, pool: pool}}
 }
 
 // Find returns the slot of the record with this hash, or 0 if there is none. Hashes can collide, so hasKey must
 // confirm that the record in a candidate slot has the wanted key.
 func (x *Index[S]) Find(hash uint64, hasKey func(slot S) bool) S {
+	if x.Has != nil {
+		slot, _ := find(x.tableFor(hash), hash, func(slot S) bool { return x.Has(slot) && hasKey(slot) })
+		return slot
+	}
 	slot, _ := find(x.tableFor(hash), hash, hasKey)
 	return slot
 }
@@ -90,6 +100,9 @@ func (x *Index[S]) Add(hash uint64, slot S) {
 	}
 	x.tableFor(hash).insert(hash>>32<<32|uint64(slot), x.pool)
 	x.count++
+	if x.OnAdd != nil {
+		x.OnAdd(slot)
+	}
 }
 
 // Remove removes a record's slot number from the index. It must have been added under this hash.

@@ -15,7 +15,7 @@ import (
 // does not wrap around.
 func TestIndexAgainstAMap(t *testing.T) {
 	soak.Check(t, func(t *rapid.T) {
-		x := Index[uint32]{Cells{pool: &Pool[uint64]{}}}
+		x := Index[uint32]{Cells: Cells{pool: &Pool[uint64]{}}}
 		hashes := map[uint32]uint64{} // the model: the hash of each slot that should be in the index
 		next := uint32(1)
 		draw := rapid.OneOf(rapid.Uint64(), rapid.Uint64Range(0, 3<<32), rapid.Uint64Range(1<<64-1-3<<32, 1<<64-1),

@@ -155,20 +155,24 @@ func (a *pagedArray) discard() {
 	*a = pagedArray{pool: a.pool}
 }
 
-// copyShared copies a page, and the group of pages (leaf) that holds it, if a read-only view still uses them.
-func (a *pagedArray) copyShared(pageIndex uint32) {
+// ownPageEntry returns the entry of a page for writing. It copies the leaf if a read-only view still uses it.
+func (a *pagedArray) ownPageEntry(pageIndex uint32) *page {
 	if a.frozen {
 		invariant.Fail("write to a frozen view")
 	}
-	newest := a.newestView()
 	l := a.leaves[pageIndex/pagesPerLeaf]
-	if l.generation < newest {
+	if l.generation < a.newestView() {
 		copied := *l
 		copied.generation = a.viewCount
 		l = &copied
 		a.leaves[pageIndex/pagesPerLeaf] = l
 	}
-	if pg := &l.pages[pageIndex%pagesPerLeaf]; pg.items != nil && pg.generation < newest {
+	return &l.pages[pageIndex%pagesPerLeaf]
+}
+
+// copyShared copies a page, and the group of pages (leaf) that holds it, if a read-only view still uses them.
+func (a *pagedArray) copyShared(pageIndex uint32) {
+	if pg := a.ownPageEntry(pageIndex); pg.items != nil && pg.generation < a.newestView() {
 		items := a.newPage()[:len(pg.items)]
 		copy(items, pg.items)
 		*pg = page{generation: a.viewCount, items: items}

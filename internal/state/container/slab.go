@@ -128,14 +128,21 @@ func SlabField[S Slot, T any](c *wire.Codec, n wire.Number, s *Slab[S, T], field
 // slotTable implements Slab for records of any one type. The parameter recordPointer is a nil pointer to that type.
 type slotTable struct {
 	records pagedArray // slot n is at index n-1
-	// next[slot] is slotInUse if the slot is occupied. Otherwise it is the next slot in the stack of free slots, or 0
-	// at the bottom.
+	// next[slot] is slotInUse, slotReserved or slotRetired. For a free slot, it is the next one in the stack of free
+	// slots, or 0 at the bottom.
 	next  Array[uint32]
 	free  uint32 // top of the stack of free slots
 	inUse int
+
+	reserved, retired int  // see slabmoves.go
+	showsReserved     bool // see Slots.ShowReserved
 }
 
-const slotInUse = ^uint32(0)
+const (
+	slotInUse = ^uint32(0) - iota
+	slotReserved
+	slotRetired
+)
 
 // slotsMax is the maximum number of slots in a Slab. The limit exists because a seat has only 29 bits to store the slot
 // number of its hold.
@@ -162,7 +169,7 @@ func (s *slotTable) reuse() (slot uint32, record unsafe.Pointer) {
 	s.free = *next
 	*next = slotInUse
 	s.inUse++
-	return slot, s.records.edit(slot - 1)
+	return slot, s.records.editBlank(slot - 1)
 }
 
 func (s *slotTable) remove(slot uint32) {
@@ -177,7 +184,11 @@ func (s *slotTable) remove(slot uint32) {
 
 func (s *slotTable) has(slot uint32) bool {
 	// Slot 0 needs no special case: slot-1 underflows and fails the range check.
-	return slot-1 < uint32(s.next.Len()) && *s.next.At(slot - 1) == slotInUse
+	if slot-1 >= uint32(s.next.Len()) {
+		return false
+	}
+	state := *s.next.At(slot - 1)
+	return state == slotInUse || s.showsReserved && state == slotReserved
 }
 
 // after returns the first slot in use that is higher than the given one, or 0 if there is none.
@@ -194,14 +205,23 @@ func (s *slotTable) after(slot uint32) uint32 {
 //
 //go:noinline
 func (s *slotTable) freeze(pin *Pin) slotTable {
-	return slotTable{records: s.records.freeze(pin), next: FreezeArray(&s.next, pin), free: s.free, inUse: s.inUse}
+	return slotTable{records: s.records.freeze(pin), next: FreezeArray(&s.next, pin), free: s.free, inUse: s.inUse,
+		reserved: s.reserved, retired: s.retired}
 }
 
 // fields lets a reader write through Slab.At, because no view shares a table that is being restored.
 func (s *slotTable) fields(c *wire.Codec, recordPointer any, recordFields func(slot uint32)) {
-	const inUse, isFree = 2, 3
+	const inUse, isFree, areReserved, areRetired = 2, 3, 4, 5
 	wire.Uint(c, 1, &s.free)
-	for slot := uint32(1); slot <= s.records.count || c.At(inUse) || c.At(isFree); slot++ {
+	for slot := uint32(1); slot <= s.records.count || c.At(inUse) || c.At(isFree) || c.At(areReserved) || c.At(areRetired); slot++ {
+		switch {
+		case c.At(areReserved), c.Writing() && *s.next.At(slot - 1) == slotReserved:
+			slot = s.runField(c, areReserved, slot, slotReserved, recordPointer)
+			continue
+		case c.At(areRetired), c.Writing() && *s.next.At(slot - 1) == slotRetired:
+			slot = s.runField(c, areRetired, slot, slotRetired, recordPointer)
+			continue
+		}
 		if !c.Writing() {
 			s.addForReading(c, recordPointer, c.At(inUse))
 		}
@@ -213,6 +233,9 @@ func (s *slotTable) fields(c *wire.Codec, recordPointer any, recordFields func(s
 	}
 	if c.Reading() && !s.hasOneFreeStack() {
 		c.Fail("the free slots do not form one stack")
+	}
+	if c.Reading() && s.inUse < int(s.records.count) {
+		Slots{s, recordPointer}.Scrub(0, s.records.count)
 	}
 }
 
@@ -239,7 +262,7 @@ func (s *slotTable) addForReading(c *wire.Codec, recordPointer any, isInUse bool
 
 func (s *slotTable) hasOneFreeStack() bool {
 	at := s.free
-	for range int(s.records.count) - s.inUse {
+	for range int(s.records.count) - s.inUse - s.reserved - s.retired {
 		if at == 0 || at > s.records.count {
 			return false
 		}

@@ -95,10 +95,11 @@ func (f *Writer) Finish() (int64, error) {
 // does not look at the earlier frames.
 func IsComplete(frames []byte) bool {
 	before := len(frames) - LastBytes
-	if before < 0 {
-		return false
-	}
-	last := frames[before:]
+	return before >= 0 && IsLast(frames[before:], before)
+}
+
+// IsLast is IsComplete for a caller that has only the final LastBytes of the frames, and knows how many bytes came before.
+func IsLast(last []byte, before int) bool {
 	claimed := totals{bytes: int64(before), sum: binary.LittleEndian.Uint32(last[HeadBytes+8:])}
 	return string(last) == string(Append(nil, End, claimed.payload()))
 }

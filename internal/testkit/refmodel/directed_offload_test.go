@@ -38,6 +38,7 @@ func (s *changeScene) doAfterReload(date holdfast.EventID, c command.Command) {
 	must(s.t, "wanted", s.answering.ColdChanges().Wanted, []holdfast.EventID{1})
 	cold := s.model.cold[1]
 	s.do(holdfast.OK, 1, &command.ReloadEvent{Hash: cold.hash, Data: cold.parcel.data})
+	s.do(holdfast.OK, 1, &command.ReloadEvent{Reserve: true})
 	s.do(holdfast.OK, 1, s.lastReload(1))
 	must(s.t, "the repeated command", s.send(s.t, c), holdfast.OK)
 }

@@ -94,6 +94,11 @@ func newDriver(t *dice, cfg fsm.Config) *driver {
 
 		entriesPerRestore: 200,
 	}
+	cfg.Limits = cmp.Or(cfg.Limits, fsm.DefaultLimits())
+	if often(t.aside(), "every show counts as large", 1, 2) {
+		cfg.Limits.CopiedRecordsMax = 0
+		cfg.Limits.JobItemsMax = 3
+	}
 	for i := range d.shards {
 		cfg.Shard = holdfast.ShardID(3 + i)
 		d.shards[i] = &shard{
@@ -248,6 +253,7 @@ func (d *driver) applyEntry(t *dice, stepMicros uint32, next func() command.Comm
 	}
 	d.learnColdExports(t)
 	d.learnMigrations(t)
+	d.workOnJobs(t.aside())
 	return cmds
 }
 

@@ -105,7 +105,8 @@ func (m *model) pack(e *modelEvent) *parcel {
 		if leaves {
 			p.requests[key] = request
 		}
-		if leaves || m.events[key.event] == nil { // the shard also forgets that it knew no such event
+		isKept := m.cold[key.event] != nil && m.cold[key.event].leftRequests
+		if leaves || m.events[key.event] == nil && !isKept { // the shard also forgets that it knew no such event
 			delete(m.requests, key)
 		}
 	}

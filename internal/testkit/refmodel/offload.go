@@ -2,6 +2,7 @@ package refmodel
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -17,6 +18,8 @@ type modelCold struct {
 	parcel  *parcel
 	hash    [32]byte
 	inState []byte // the bytes of the export that the shard's state has
+	// leftRequests says that the shard still remembers the idempotency keys of the show.
+	leftRequests bool
 }
 
 func (m *model) offloadEvent(e *modelEvent, c *command.OffloadEvent) holdfast.Outcome {
@@ -33,7 +36,13 @@ func (m *model) offloadEvent(e *modelEvent, c *command.OffloadEvent) holdfast.Ou
 	case m.suspended:
 		return holdfast.PaymentsPaused
 	}
-	cold := &modelCold{parcel: m.pack(e)}
+	cold := &modelCold{leftRequests: m.limits.CopiedRecordsMax == 0 && m.olderVersion == 0} // the shard counts as large
+	requests := maps.Clone(m.requests)
+	cold.parcel = m.pack(e)
+	if cold.leftRequests {
+		m.requests = requests
+		clear(cold.parcel.requests)
+	}
 	for _, date := range cold.parcel.dates {
 		m.cold[date.id] = cold
 		for _, l := range date.paymentLinks {
@@ -104,12 +113,14 @@ func (m *model) reloadEvent(_ *modelEvent, c *command.ReloadEvent) holdfast.Outc
 	hasAll := len(cold.inState) == len(p.data)
 	data := slices.Concat(cold.inState, c.Data)
 	switch {
-	case hasAll && len(c.Data) > 0, !hasAll && (cold.hash != c.Hash || int(c.Offset) != len(cold.inState)):
+	case hasAll && len(c.Data) > 0, !hasAll && (c.Reserve || cold.hash != c.Hash || int(c.Offset) != len(cold.inState)):
 		return holdfast.EventChanged
 	case len(data) == len(p.data) && !bytes.Equal(data, p.data):
 		return holdfast.EventConflict
 	case !hasAll:
 		cold.inState = data
+		return holdfast.OK
+	case c.Reserve:
 		return holdfast.OK
 	case m.sharesIDs(p):
 		return holdfast.EventConflict

@@ -42,6 +42,24 @@ func (d *driver) learnColdExports(t *dice) {
 	}
 }
 
+// workOnJobs lets one replica finish its jobs, or do a part of them. The other does only what an entry needs.
+func (d *driver) workOnJobs(t *dice) {
+	if d.answering.NextJob() == nil {
+		return
+	}
+	finishes := often(t, "finish the jobs", 1, 2)
+	for job := d.answering.NextJob(); job != nil && (finishes || often(t, "another step", 29, 30)); job = d.answering.NextJob() {
+		job.Prepare()
+		d.answering.Continue(job)
+	}
+	if often(t, "compare, which retires the other's slots", 1, 4) {
+		d.verifyReplica(t)
+	}
+	for _, v := range d.answering.Check() {
+		t.Fatalf("after the steps of a job: %s", v)
+	}
+}
+
 // compareCold checks the opened file of an offloaded show against the model, and against the shard's index.
 func (d *driver) compareCold(t *dice, opened *fsm.Machine, cold *modelCold) {
 	stateView := opened.StateView()
@@ -86,6 +104,7 @@ func (d *driver) reloadEvent(t *dice, h command.Header, e *modelEvent) command.C
 	}
 	at := len(cold.inState)
 	c := &command.ReloadEvent{Header: h, Hash: cold.hash, Offset: uint32(at), Data: cold.parcel.data[at:]}
+	c.Reserve = often(t.aside(), "reserve", 1, 10) || at == len(cold.parcel.data) && d.answering.Arriving() == 0 && often(t.aside(), "reserve", 2, 3)
 	switch word(t, "part", "rest rest rest first first zeros elsewhere") {
 	case "first":
 		if at == 0 {
@@ -215,6 +234,7 @@ func directedOffload(t *dice) {
 	}
 	send(holdfast.EventConflict, reload(damaged(cold.parcel.data)))
 	send(holdfast.OK, reload(cold.parcel.data))
+	send(holdfast.OK, &command.ReloadEvent{Header: d.header(1), Reserve: true})
 	d.restore(t) // one replica must open the export again
 	send(holdfast.OK, d.lastReload(1))
 	d.verifyReplica(t)

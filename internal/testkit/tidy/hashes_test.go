@@ -25,7 +25,7 @@ var directHashes = map[string]struct {
 	"cmd/internal/release":         {1, "SHA256SUMS"},
 	"cmd/internal/serve":           {1, "a certificate's fingerprint, as browsers show it"},
 	"cmd/internal/servedir":        {1, "a checksum of the key files, to notice that they have changed"},
-	"fsm":                          {7, "checksums of images, exports, snapshots and a ballot's published record"},
+	"fsm":                          {8, "checksums of images, exports, snapshots and a ballot's published record"},
 	"internal/protocol/ticketcode": {1, "an offline door's hash of an external code, which any scanner must compute"},
 	"fsm/draw":                     {16, "drand, and the published recipes of the draws, which have tags of their own"},
 	"fsm/holdfast":                 {2, "checksums of an order's id and of a public key"},

@@ -148,6 +148,8 @@ var bannedExcept = map[string]string{
 	"internal/state/container/sharing.go": `"sync/atomic"`, // its copy-on-write views are released from other goroutines
 	"fsm/event_offload.go":                `"sync"`,        // the first goroutine that needs an export builds it
 	"fsm/event_cold.go":                   `"sync"`,        // the same
+	"fsm/event_reload.go":                 `"sync"`,        // and the first that needs it opened opens it
+	"fsm/event_arrival.go":                `"sync"`,        // the same
 	"fsm/holdfast":                        `"time"`,        // for time.Duration
 	"internal/protocol/query":             `"time"`,        // for time.Duration
 	"fsm/view":                            `"time"`,        // for time.Time
