@@ -33,7 +33,7 @@ func (d *dateRun) planJoin(step *command.ImportStep, line *newLine, earlier []ne
 }
 
 // addToPurchase is makeImportedOrder for an order that joins the purchase of origin.
-func (m *Machine) addToPurchase(e *event, step *command.ImportStep, origin orderSlot, sale *lostSale) orderSlot {
+func (m *Machine) addToPurchase(e *event, step *command.ImportStep, origin orderSlot, sale *fixedSale) orderSlot {
 	slot := m.holdImportedSale(e, step.Order, m.state.buyerIDOf(origin), sale)
 	order := m.sellImportedHold(e, slot, m.state.storePurchase(origin), step.Reference)
 	m.joinPurchase(order, &changePlan{changeRequest: changeRequest{order: origin}})
@@ -141,12 +141,12 @@ func (d *dateRun) moveAddOns(moves []addOnMove) {
 		plan.price(&m.state, d.e)
 		plan.credit = takeFunds(m.state.fundsOf(m.state.orders.At(move.order)), plan.old.owed, false)
 		id := d.unusedOrderID(m.state.orderID(move.order))
-		sale := lostSale{buyer: id.Hold().StaffBuyer(), units: move.units, quote: plan.quote}
+		sale := fixedSale{buyer: id.Hold().StaffBuyer(), units: move.units, seatsMinor: plan.quote.SeatsMinor}
 		for i, unit := range move.units {
 			d.take(unit)
 			sale.prices = append(sale.prices, move.prices[i].AmountMinor)
 		}
-		m.completeChange(d.e, m.holdLostSale(d.e, id.Hold(), &sale), &plan, holdfast.SoldByExchange, 0)
+		m.completeChange(d.e, m.holdFixedSale(d.e, id.Hold(), &sale), &plan, holdfast.SoldByExchange, 0)
 	}
 }
 

@@ -25,7 +25,7 @@ func (r *importRun) addOrder(d *dateRun, step *command.ImportStep) {
 	_, isImported := step.Order.ImportedAt()
 	isIDFree := isImported && id.Event() == d.e.id && r.findHold(id) == 0 && r.findPerson(id) == 0
 	var lines []newLine
-	var sale lostSale
+	var sale fixedSale
 	for i := range step.Lines {
 		line := newLine{ImportLine: &step.Lines[i], number: holdfast.TicketNumber(i + 1)}
 		refusal := query.ImportOutdated
@@ -76,7 +76,7 @@ func (r *importRun) checkNewLine(d *dateRun, line *command.ImportLine, earlier [
 	return d.checkUnusedCode(line.Code, len(earlier))
 }
 
-func (r *importRun) sellOrder(d *dateRun, step *command.ImportStep, lines []newLine, sale *lostSale) {
+func (r *importRun) sellOrder(d *dateRun, step *command.ImportStep, lines []newLine, sale *fixedSale) {
 	s := &r.state
 	e := d.e
 	origins := make([]seatOrigin, len(lines))

@@ -35,7 +35,7 @@ func (m *Machine) importOrder(e *event, c *command.ImportOrder) holdfast.Outcome
 		}
 	}
 
-	sale := lostSale{units: units}
+	sale := fixedSale{units: units}
 	for _, t := range c.Tickets {
 		sale.types = append(sale.types, t.Type)
 	}
@@ -56,7 +56,7 @@ func (m *Machine) importOrder(e *event, c *command.ImportOrder) holdfast.Outcome
 }
 
 // makeImportedOrder sells the units of a sale, which must be available, for nothing. Of the sale, it needs the units and their types.
-func (m *Machine) makeImportedOrder(e *event, id holdfast.OrderID, sale *lostSale, person []byte, address holdfast.EmailHash,
+func (m *Machine) makeImportedOrder(e *event, id holdfast.OrderID, sale *fixedSale, person []byte, address holdfast.EmailHash,
 	reference string) orderSlot {
 	slot := m.holdImportedSale(e, id, id.Hold().StaffBuyer(), sale)
 	if len(person) > 0 {
@@ -65,10 +65,10 @@ func (m *Machine) makeImportedOrder(e *event, id holdfast.OrderID, sale *lostSal
 	return m.sellImportedHold(e, slot, m.beginPurchase(e, address, noTraits), reference)
 }
 
-func (m *Machine) holdImportedSale(e *event, id holdfast.OrderID, buyer holdfast.BuyerID, sale *lostSale) holdSlot {
+func (m *Machine) holdImportedSale(e *event, id holdfast.OrderID, buyer holdfast.BuyerID, sale *fixedSale) holdSlot {
 	sale.buyer = buyer
 	sale.prices = make([]int64, len(sale.units))
-	return m.holdLostSale(e, id.Hold(), sale)
+	return m.holdFixedSale(e, id.Hold(), sale)
 }
 
 func (m *Machine) sellImportedHold(e *event, slot holdSlot, purchase purchaseSlot, reference string) orderSlot {

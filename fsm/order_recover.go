@@ -48,12 +48,9 @@ func (m *Machine) SaleRecord(id holdfast.OrderID) []byte {
 
 // lostSale is a decoded Machine.SaleRecord.
 type lostSale struct {
-	buyer  holdfast.BuyerID
-	promo  *eventspec.Promo
-	units  []holdfast.SeatIndex
-	types  []holdfast.PriceTypeIndex
-	prices []int64
-	quote  eventspec.Quote // with the event's present fees and tax
+	fixedSale
+	promo *eventspec.Promo
+	quote eventspec.Quote // with the event's present fees and tax
 }
 
 // parseSaleRecord returns false if the record is malformed, or names what the event does not have.
@@ -181,7 +178,8 @@ func (m *Machine) recoverSale(e *event, c *command.ReportUnmatchedPayment) bool 
 		}
 	}
 	m.dropOfferOf(c.Hold)
-	slot := m.holdLostSale(e, c.Hold, &bought)
+	bought.seatsMinor = bought.quote.SeatsMinor
+	slot := m.holdFixedSale(e, c.Hold, &bought.fixedSale)
 	m.state.holds.Edit(slot).Attempt = c.Attempt
 	if person != nil {
 		m.setPerson(c.Hold, person)
@@ -216,23 +214,6 @@ func (m *Machine) creditRecoveredOrder(b *ballot, slot ballotEntrySlot, dates ..
 			b.offers++
 		}
 	}
-}
-
-// holdLostSale creates a hold with the sale's units, which must be available, and returns its slot.
-func (m *Machine) holdLostSale(e *event, id holdfast.HoldID, bought *lostSale) holdSlot {
-	buyer := m.findBuyer(e, bought.buyer)
-	if buyer == 0 {
-		buyer = m.addBuyer(e, bought.buyer)
-	}
-	plan := m.beginPlan(e, gateRequest{}, 0, holdfast.Public) // the sale has passed the gate before the restore
-	plan.units = bought.units
-	plan.tickets = e.units.TicketsAmong(bought.units)
-	plan.amount = bought.quote.SeatsMinor
-	copy(plan.types[:], bought.types)
-	copy(plan.prices[:], bought.prices)
-	slot := m.addPlannedHold(e, id, buyer, m.state.clock+1)
-	m.state.holds.Edit(slot).TermsVersion = 0
-	return slot
 }
 
 // dropOfferOf removes the waitlist entry that would be offered seats under this id, if there is one.

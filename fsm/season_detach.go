@@ -205,7 +205,7 @@ func (m *Machine) detach(g *namedGame, id holdfast.HoldID, c *command.ChangeGame
 	m.book(t.order, plan.old.entry)
 	m.setValue(t.order, &plan.old.after)
 
-	hold := m.holdLostSale(g.game, id, &lostSale{buyer: id.StaffBuyer(), quote: plan.quote, units: []holdfast.SeatIndex{unit},
+	hold := m.holdFixedSale(g.game, id, &fixedSale{buyer: id.StaffBuyer(), seatsMinor: plan.quote.SeatsMinor, units: []holdfast.SeatIndex{unit},
 		types: []holdfast.PriceTypeIndex{g.game.samePriceType(t.e, ticket.Type)}, prices: []int64{line.PriceMinor}})
 	sold := orderRecord{Purchase: s.storePurchase(t.order), Kind: holdfast.SoldByExchange, State: holdfast.OrderPaid}
 	order := m.makeOrder(g.game, hold, sold, orderDetails{Quote: plan.quote}, "")

@@ -40,16 +40,15 @@ func (m *Machine) issueCredit(e *event, c *command.IssueCredit) holdfast.Outcome
 		return holdfast.SoldOut
 	}
 
-	details := defaultDetails(minor)
-	sale := lostSale{buyer: id.Hold().StaffBuyer(), units: []holdfast.SeatIndex{unit}, prices: []int64{minor}, quote: details.Quote}
-	slot := m.holdLostSale(e, id.Hold(), &sale)
+	sale := fixedSale{buyer: id.Hold().StaffBuyer(), units: []holdfast.SeatIndex{unit}, prices: []int64{minor}, seatsMinor: minor}
+	slot := m.holdFixedSale(e, id.Hold(), &sale)
 	if len(c.Person) > 0 {
 		m.setPerson(id.Hold(), c.Person)
 	}
 	var traits holdfast.Traits
 	traits[holdfast.Card] = c.Card
 	o := orderRecord{Kind: holdfast.SoldAsCredit, State: holdfast.OrderPaid, Purchase: m.beginPurchase(e, c.EmailHash, traits)}
-	m.record(m.makeOrder(e, slot, o, details, ""), changeSold.of(noTickets, 0))
+	m.record(m.makeOrder(e, slot, o, defaultDetails(minor), ""), changeSold.of(noTickets, 0))
 	return holdfast.OK
 }
 
