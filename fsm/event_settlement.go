@@ -71,6 +71,12 @@ func (e *event) peakOf(allocation string) uint32 {
 
 // statement adds up an event's orders. It calls pause before each.
 func (sv *StateView) statement(id holdfast.EventID, pause func()) view.Statement {
+	statement := sv.statementWithoutSeasons(id, pause)
+	statement.Season = sv.state.seasonSums(sv.event(id), pause)
+	return statement
+}
+
+func (sv *StateView) statementWithoutSeasons(id holdfast.EventID, pause func()) view.Statement {
 	e := sv.event(id)
 	givenBack := make([]int, len(e.spec.Allocations))
 	for i := range e.spec.Allocations {
@@ -87,7 +93,5 @@ func (sv *StateView) statement(id holdfast.EventID, pause func()) view.Statement
 		pause()
 		tally.AddOrder(&o)
 	}
-	statement := tally.Statement(e.Deductions)
-	statement.Season = sv.state.seasonSums(e, pause)
-	return statement
+	return tally.Statement(e.Deductions)
 }

@@ -333,7 +333,10 @@ var viewAnswers = query.Table(
 	}),
 
 	query.Answer(query.VoucherTotals, answerVoucherTotals),
-	query.Answer(query.Statement, func(sv *StateView, c *query.Call, _ query.None) (view.Statement, error) {
+	query.Answer(query.Statement, func(sv *StateView, c *query.Call, q query.StatementRequest) (view.Statement, error) {
+		if q.WithoutSeasons {
+			return sv.statementWithoutSeasons(c.Event, c.Pause), nil
+		}
 		return sv.statement(c.Event, c.Pause), nil
 	}),
 	query.Answer(query.SeasonRevenue, func(sv *StateView, c *query.Call, _ query.None) (view.SeasonRevenue, error) {

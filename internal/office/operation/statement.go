@@ -46,10 +46,12 @@ func (c *Call) datesAskedFor(field string) (dates []view.Event, _ error) {
 	return dates, err
 }
 
-func (c *Call) statementsOf(dates []view.Event) ([]view.Statement, error) {
+func (c *Call) statementsOf(dates []view.Event, q query.StatementRequest) ([]view.Statement, error) {
 	parts := make([]view.Statement, len(dates))
 	return parts, parallel.Each(len(dates), func(i int) (err error) {
-		parts[i], err = conn.Ask(c, c.Client, dates[i].EventRef, query.Statement, query.None{}, conn.MemberTimeout(conn.TimeoutDefault))
+		request := q
+		request.WithoutSeasons = q.WithoutSeasons && len(dates[i].Seasons) > 0 // a node without seasons does not know the field
+		parts[i], err = conn.Ask(c, c.Client, dates[i].EventRef, query.Statement, request, conn.MemberTimeout(conn.TimeoutDefault))
 		return err
 	})
 }
@@ -62,7 +64,7 @@ func getStatement(c *Call, in *organizer.StatementRequest) (out organizer.Statem
 	if err != nil {
 		return out, err
 	}
-	parts, err := c.statementsOf(dates)
+	parts, err := c.statementsOf(dates, query.StatementRequest{})
 	if err != nil {
 		return out, err
 	}
@@ -177,7 +179,7 @@ func listAllocations(c *Call, _ *organizer.EventRef) (list organizer.AllocationL
 			dates = append(dates, date)
 		}
 	}
-	statements, err := c.statementsOf(dates)
+	statements, err := c.statementsOf(dates, query.StatementRequest{WithoutSeasons: true})
 	list.Items = []organizer.DateAllocation{}
 	for i := range statements {
 		s := &dates[i].Spec

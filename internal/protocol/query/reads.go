@@ -37,7 +37,7 @@ var (
 	CashReport = define[CashReportRequest, view.CashReport]("cash_report", cashiers, FromView)
 	Sales      = define[None, view.Sales]("sales", trusted|office, FromView)
 
-	Statement = define[None, view.Statement]("statement", trusted|office, FromView|Paced)
+	Statement = define[StatementRequest, view.Statement]("statement", trusted|office, FromView|Paced)
 )
 
 // Holds, orders and access codes. A public frontend may read one buyer's orders and one code, but may not list them

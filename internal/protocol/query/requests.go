@@ -27,6 +27,12 @@ type PlanRequest struct{ Spec eventspec.Spec }
 // Validate checks the description.
 func (q *PlanRequest) Validate() error { return q.Spec.Validate() }
 
+// StatementRequest asks for a date's settlement statement.
+type StatementRequest struct {
+	// WithoutSeasons leaves out view.Statement.Season. For a game, that takes a pass over all orders of its seasons.
+	WithoutSeasons bool `cbor:",omitzero"`
+}
+
 // CashReportRequest asks for the cashiers' totals of one day in the event's time zone.
 type CashReportRequest struct {
 	Day int32 // days since 1 January 1970

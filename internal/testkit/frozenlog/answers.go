@@ -244,7 +244,7 @@ func (r *reader) readEvent() {
 	ask(r, query.Payments, none)
 	ask(r, query.PaymentLinks, none)
 	ask(r, query.Progress, none)
-	ask(r, query.Statement, none)
+	ask(r, query.Statement, query.StatementRequest{})
 	ask(r, query.Affected, query.AffectedRequest{})
 	ask(r, query.Messages, none)
 	ask(r, query.DoorList, none)

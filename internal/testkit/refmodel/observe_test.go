@@ -340,7 +340,7 @@ func (d *driver) compareDoorList(t *dice, stateView *fsm.StateView, e *modelEven
 
 // compareStatement compares the sums from which a promoter is paid, for tickets and add-ons together.
 func (d *driver) compareStatement(t *dice, e *modelEvent) {
-	s := ask(t, d.answering, e.id, query.Statement, query.None{})
+	s := ask(t, d.answering, e.id, query.Statement, query.StatementRequest{})
 	var got view.Proceeds
 	for _, part := range []view.Proceeds{s.Proceeds, s.AddOns} {
 		got.GrossSalesMinor += part.GrossSalesMinor

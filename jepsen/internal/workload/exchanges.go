@@ -240,7 +240,7 @@ func (load *exchangeLoad) readSales(ctx context.Context) error {
 			b.Sales[total.By] += total.RevenueMinor
 		}
 		b.Payout += sales.Balance.ProviderMinor
-		statement, err := conn.Ask(ctx, load.Client, date.event, query.Statement, query.None{})
+		statement, err := conn.Ask(ctx, load.Client, date.event, query.Statement, query.StatementRequest{})
 		if err != nil {
 			return err
 		}
