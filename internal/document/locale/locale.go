@@ -10,13 +10,10 @@ import (
 	"embed"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/leonelquinteros/gotext"
 	"github.com/leonelquinteros/gotext/plurals"
 	"golang.org/x/text/language"
-
-	"github.com/holdfast-db/holdfast/internal/process/cache"
 )
 
 //go:embed catalogues
@@ -85,23 +82,6 @@ func Find(tag string) *Locale {
 
 // Accepted returns the best match for an Accept-Language header, or nil if no supported language matches.
 func Accepted(header string) *Locale {
-	if len(header) > knownHeaderBytesMax {
-		return match(header)
-	}
-	l, isKnown := knownHeaders.Get(header)
-	if !isKnown {
-		l = match(header)
-		knownHeaders.Set(strings.Clone(header), l, time.Hour)
-	}
-	return l
-}
-
-// knownHeaders has the results of match. Browsers send few different headers, and each request needs its language.
-var knownHeaders cache.Cache[string, *Locale]
-
-const knownHeaderBytesMax = 200
-
-func match(header string) *Locale {
 	wanted, _, err := language.ParseAcceptLanguage(header)
 	if err != nil || len(wanted) == 0 {
 		return nil

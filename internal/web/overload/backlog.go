@@ -90,7 +90,8 @@ func (b *backlog) beginRound() bool {
 	if b.inRound {
 		return false
 	}
-	if b.passes++; b.begun != nil && b.passes >= passesPerRound {
+	b.passes++
+	if b.begun != nil && b.passes >= passesPerRound {
 		b.passes = 0
 		b.inRound = true
 		b.begun <- struct{}{}

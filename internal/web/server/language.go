@@ -3,8 +3,11 @@ package server
 import (
 	"cmp"
 	"net/http"
+	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 )
 
@@ -27,7 +30,23 @@ func (r *Request) Language() *locale.Locale {
 	if IsPage(r.Request) {
 		other = r.server.cfg.Locale
 	}
-	return cmp.Or(locale.Accepted(r.Header.Get("Accept-Language")), other)
+	return cmp.Or(acceptedLanguage(r.Header.Get("Accept-Language")), other)
+}
+
+// knownLanguages has the results of locale.Accepted. Browsers send few different headers, and most requests need their language.
+var knownLanguages cache.Cache[string, *locale.Locale]
+
+func acceptedLanguage(header string) *locale.Locale {
+	const headerBytesMax = 200
+	if len(header) > headerBytesMax {
+		return locale.Accepted(header)
+	}
+	l, isKnown := knownLanguages.Get(header)
+	if !isKnown {
+		l = locale.Accepted(header)
+		knownLanguages.Set(strings.Clone(header), l, time.Hour)
+	}
+	return l
 }
 
 // languages returns links to this page in each language. It returns nil unless the request is a GET, because a link
