@@ -136,6 +136,7 @@ func testHolds(t *testing.T, w *wire) {
 	// SoldByPayment allows Attempt, but not Promo or EmailHash.
 	fit := func(q client.SellRequest) client.SellRequest {
 		q.Person = nil
+		q.Metadata = nil
 		if q.WithoutFees {
 			q.SaleKind = holdfast.SoldByInvoice
 		}

@@ -69,6 +69,7 @@ func testReads(t *testing.T, w *wire) {
 			}
 			if q, ok := request.Interface().(*holdfast.EventFilter); ok {
 				keepOneOrder(q)
+				q.Status = holdfast.EventFinished
 			}
 			if q, ok := request.Interface().(*query.WishChoicesRequest); ok {
 				q.Count = holdfast.UnitsPerHoldMax
@@ -101,6 +102,9 @@ func keepOneOrder(f *holdfast.EventFilter) {
 		f.FromMs = 0
 	} else {
 		f.EndedByMs = 0
+	}
+	if !f.ByDate || f.EndedByMs != 0 {
+		f.StartsBeforeMs = 0
 	}
 	switch {
 	case f.ByDate:

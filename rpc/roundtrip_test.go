@@ -115,6 +115,7 @@ const byName = "set only from names, which need a real event: see selection_test
 var notTraced = []exempt{
 	field(func(q *client.PaymentRequest) any { return &q.Person }, "a second command; the checkout's tests follow it"),
 	field(func(q *client.SellRequest) any { return &q.Person }, "the same"),
+	field(func(q *client.SellRequest) any { return &q.Metadata }, "a second command; see metadata_test.go of the operations"),
 	field(func(v *client.HoldRequest) any { return &v.Allocation }, byName),
 	field(func(v *client.SwapRequest) any { return &v.Allocation }, byName),
 	field(func(v *client.HoldRequest) any { return &v.ByIndex }, "see byindex_test.go of the client"),
