@@ -115,13 +115,13 @@ func (s *readScene) describeDates() {
 	s.later(1, &command.Block{Seats: []holdfast.SeatIndex{38, 39}})
 	s.later(1, &command.AddToCodePool{Codes: externalCodes[:4]})
 	s.later(1, &command.PutDeduction{Deduction: holdfast.Deduction{Name: "Rent", AmountMinor: 1234, Bps: 425, PerTicketMinor: 75}})
-	s.asks(1, query.None{}, query.Range{}, query.Range{From: 1, Limit: 2}, query.CodeRequest{Code: holdfast.AccessCode{1}},
+	s.asks(1, query.None{}, query.StatementRequest{}, query.Range{}, query.Range{From: 1, Limit: 2}, query.CodeRequest{Code: holdfast.AccessCode{1}},
 		query.OrdersRequest{}, query.OrdersRequest{Code: &holdfast.AccessCode{1}}, query.AffectedRequest{},
 		query.AffectedRequest{AllDates: true}, query.ExternalCodeRequest{Readings: []string{"other", externalCodes[1]}},
 		query.FeedRequest{From: 1, Limit: 2}, query.FeedRequest{ByChange: true, AfterChange: 3, Limit: 3},
 		query.FeedRequest{Positions: []uint32{2, 0}, Limit: 9}, query.ChangesRequest{Limit: 50},
 		query.AttentionRequest{NowMs: transcriptStart + 5*dayMs})
-	s.asks(2, query.None{})
+	s.asks(2, query.None{}, query.StatementRequest{})
 }
 
 func (s *readScene) sellOnline() {
@@ -255,7 +255,7 @@ func (s *readScene) openAWaitingRoom() {
 	s.later(4, &command.JoinWaitlist{Proof: last, Count: 2, Person: []byte("address"), Traits: personWith(9, 2, 0),
 		Offer: holdfast.NewOfferID(4, holdfast.WallTime(transcriptStart), [6]byte{1})})
 	s.later(4, &command.SetQueue{Change: holdfast.QueueMessage, Message: "Few seats are left"})
-	s.asks(4, query.None{}, query.WaitlistRequest{}, query.QueueEntryRequest{Number: last.QueueNumber, Key: last.Key, Path: last.Path})
+	s.asks(4, query.None{}, query.StatementRequest{}, query.WaitlistRequest{}, query.QueueEntryRequest{Number: last.QueueNumber, Key: last.Key, Path: last.Path})
 }
 
 func (s *readScene) drawABallot() {
