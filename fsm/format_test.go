@@ -38,7 +38,7 @@ var withoutLaterFields = strings.NewReplacer(
 	" Card:"+fmt.Sprint(holdfast.Trait{})+" Subject:", " Subject:",
 	" SurplusMinor:0 IsReturnedRefund:false BankEntry:"+fmt.Sprint(holdfast.BankEntryID{})+" BookedOn:"+time.Time{}.String(), "",
 	" ShowTitle: DateText: DateImage:"+fmt.Sprintf("%+v", eventspec.Image{}), "",
-	" InvoiceYears:0", "", " EmailsAttendees:false", "",
+	" InvoiceYears:0", "", " EmailsAttendees:false", "", " Metadata:map[]", "",
 	" UnassignedMinor:0", "", " ReportFirst:false", "", " HasSiteBeacon:false", "", " NoBeacon:false", "",
 	" RenamedEntrances:[]", "", " HasBankTransfer:false OffersBankTransfer:false", "", " BankTransfer:false BankTransferDays:0", "")
 
