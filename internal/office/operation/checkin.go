@@ -248,7 +248,9 @@ func findGuests(c *Call, in *organizer.GuestSearch) (out organizer.Guests, _ err
 	}
 	defer free()
 	out.Guests = []organizer.Guest{}
-	for guest, err := range c.finder().FindGuests(c, in.Text) {
+	finder := c.finder()
+	finder.OpenIndex = c.openIndex
+	for guest, err := range finder.FindGuests(c, in.Text) {
 		out.More = len(out.Guests) == guestsMax
 		if out.More || err != nil {
 			return out, err

@@ -131,6 +131,7 @@ func searchOrders(c *Call, in *organizer.OrderSearch) (list organizer.OrderList,
 	if err != nil {
 		return list, err
 	}
+	finder.OpenIndex = c.openIndex
 	list.Items = []organizer.Order{}
 	for o, err := range ordersearch.InState(finder.Find(c, in.Query), in.State) {
 		if err != nil {
@@ -177,6 +178,7 @@ func exportOrders(c *Call, in *organizer.OrderExport) (file organizer.File, err 
 		return file, err
 	}
 	context.AfterFunc(c, free)
+	finder.OpenIndex = c.openIndex // only for a query, and so only for roles that see buyers
 	file = TableFile(c.Event.Name+"-orders", format, finder.Table(c, in.Query, in.State, filter))
 	if format == sheet.JSON {
 		file.Write = func(w io.Writer) error {

@@ -176,11 +176,16 @@ func (s *orderSearch) runStages(ctx context.Context) (out organizer.FoundOrders,
 	return s.runOn(ctx, byScan, s.allEvents)
 }
 
-// runWithIndex scans instead if the index cannot be brought up to date, so that the shards that have a leader are still searched.
-func (s *orderSearch) runWithIndex(ctx context.Context) (out organizer.FoundOrders, _ error) {
+// openIndex returns the index of the caller's organization. It fails soon if a shard has no leader.
+func (c *Call) openIndex(ctx context.Context) (*ordersearch.Index, error) {
 	waiting, cancel := context.WithTimeout(ctx, leaderWait)
 	defer cancel()
-	index, err := s.indexes.Open(waiting, s.DataClient, s.Vault, s.User.Organization)
+	return c.indexes.Open(waiting, c.DataClient, c.Vault, c.User.Organization)
+}
+
+// runWithIndex scans instead if the index cannot be brought up to date, so that the shards that have a leader are still searched.
+func (s *orderSearch) runWithIndex(ctx context.Context) (out organizer.FoundOrders, _ error) {
+	index, err := s.openIndex(ctx)
 	if err != nil {
 		return s.runOn(ctx, byScan, s.allEvents)
 	}

@@ -25,7 +25,9 @@ type Filter struct {
 
 	index *Index
 	text  string
-	words []nameWord
+	// withoutAddresses leaves out the orders that fit only by an email address.
+	withoutAddresses bool
+	words            []nameWord
 	// An order may match if it has all keys of any of keySets, or all of the words.
 	keySets        [][]key
 	keySignatures  []signature
@@ -156,6 +158,9 @@ func (f *Filter) accepts(e *entry) bool {
 }
 
 func (f *Filter) acceptsPerson(p foldedPerson) bool {
+	if f.withoutAddresses {
+		p = foldedPerson{p.name() + " " + p.text[p.mailEnd:], p.nameEnd, p.nameEnd + 1}
+	}
 	isPart := func(text string) bool { return strings.Contains(p.text, text) }
 	for i := range f.spellings {
 		if s := &f.spellings[i]; !slices.ContainsFunc(s.texts[:f.used(s)], isPart) {
@@ -185,6 +190,21 @@ func (f *Filter) positions(e *indexedEvent, from uint32, limit int) (found []uin
 	return found[:min(len(found), limit)]
 }
 
+// batches returns all positions from one on, up to size at a time.
+func (f *Filter) batches(e *indexedEvent, from uint32, size int) iter.Seq[[]uint32] {
+	return func(yield func([]uint32) bool) {
+		for {
+			f.index.mu.Lock()
+			positions := f.positions(e, from, size)
+			f.index.mu.Unlock()
+			if len(positions) == 0 || !yield(positions) || len(positions) < size {
+				return
+			}
+			from = positions[len(positions)-1] + 1
+		}
+	}
+}
+
 // Examine says what a search of an event would come to: whether it may find anything, and how many orders it must read first.
 func (f *Filter) Examine(event query.EventWithOrders) (mayMatch bool, unread int) {
 	x := f.index
@@ -202,6 +222,31 @@ func (f *Filter) Examine(event query.EventWithOrders) (mayMatch bool, unread int
 	}
 }
 
+// ordersAtOnce is a page of results, and one more.
+const ordersAtOnce = 51
+
+// filterFor returns nil if the text is empty or too long, or if there is no index that is up to date.
+func (f Finder) filterFor(ctx context.Context, text string) *Filter {
+	if f.OpenIndex == nil || text == "" {
+		return nil
+	}
+	index, err := f.OpenIndex(ctx)
+	if err != nil {
+		return nil
+	}
+	filter, _ := index.Filter(text) // a scan reports what is wrong with the text
+	return filter
+}
+
+// isIndexed reports whether SearchIndex finds all orders of the event that a scan for a text would.
+func (f Finder) isIndexed(ctx context.Context, text string) bool {
+	if seats, _ := f.Event.Layout.FindSeats(text); len(seats) > 0 || NeedsScan(text) {
+		return false
+	}
+	isAccessCode, err := f.IsAccessCode(ctx, text)
+	return err == nil && !isAccessCode
+}
+
 // SearchIndex is Search for the text of a filter, except for what LookUp finds and for the texts of NeedsScan. Once the event is in
 // the index, it reads only the orders that it returns, up to atOnce at a time.
 func (f Finder) SearchIndex(ctx context.Context, filter *Filter, atOnce int) iter.Seq2[Match, error] {
@@ -210,6 +255,7 @@ func (f Finder) SearchIndex(ctx context.Context, filter *Filter, atOnce int) ite
 	return func(yield func(Match, error) bool) {
 		e, err := x.update(ctx, f)
 		if errors.Is(err, errNotIndexed) {
+			f.OpenIndex = nil
 			f.Search(ctx, filter.text)(yield)
 			return
 		} else if err != nil {
@@ -221,13 +267,7 @@ func (f Finder) SearchIndex(ctx context.Context, filter *Filter, atOnce int) ite
 		if !f.isFirstPage() {
 			from = f.After.Position + 1
 		}
-		for {
-			x.mu.Lock()
-			positions := filter.positions(e, from, atOnce)
-			x.mu.Unlock()
-			if len(positions) == 0 {
-				return
-			}
+		for positions := range filter.batches(e, from, atOnce) {
 			orders, err := f.ordersAt(ctx, positions)
 			if err != nil {
 				yield(Match{}, err)
@@ -238,10 +278,6 @@ func (f Finder) SearchIndex(ctx context.Context, filter *Filter, atOnce int) ite
 					return
 				}
 			}
-			if len(positions) < atOnce {
-				return
-			}
-			from = positions[len(positions)-1] + 1
 		}
 	}
 }

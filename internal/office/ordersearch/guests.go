@@ -35,7 +35,9 @@ func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, er
 			return
 		}
 		words := nameWords(text)
-		orders := report.DoorOrders(ctx, f.Client, f.Vault, f.Event)
+		var alike []Guest
+		found := false
+		orders := f.ordersForDoor(ctx, text, func() bool { return found || len(alike) == similarGuestsMax })
 		code, codeErr := holdfast.ParseOrderCode(text)
 		likenessOf := func(o *report.Order, t holdfast.Ticket) likeness {
 			if codeErr == nil && code == o.PurchaseCode() { // the purchase began on another date
@@ -59,8 +61,6 @@ func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, er
 				return unlike
 			}
 		}
-		var alike []Guest
-		found := false
 		for o, err := range orders {
 			if err != nil {
 				yield(Guest{}, err)
@@ -84,6 +84,73 @@ func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, er
 			}
 		}
 	}
+}
+
+// ordersForDoor returns those of report.DoorOrders that may have a guest for a text. It leaves out the orders that are only
+// similar once hasEnoughSimilar says so.
+func (f Finder) ordersForDoor(ctx context.Context, text string, hasEnoughSimilar func() bool) iter.Seq2[report.Order, error] {
+	return func(yield func(report.Order, error) bool) {
+		filter := f.filterFor(ctx, text)
+		if filter == nil {
+			report.DoorOrders(ctx, f.Client, f.Vault, f.Event)(yield)
+			return
+		}
+		filter.withoutAddresses = true
+		for _, season := range append([]holdfast.EventRef{{}}, f.Event.SeasonsAtDoor()...) {
+			for part, err := range f.rangesAtDoor(ctx, filter, season) {
+				if err != nil {
+					yield(report.Order{}, err)
+					return
+				}
+				for o, err := range report.OrdersIn(ctx, f.Client, f.Vault, f.Event.EventRef, part) {
+					if !yield(o, err) || err != nil {
+						return
+					}
+				}
+				filter.OnlyExact = hasEnoughSimilar()
+			}
+		}
+	}
+}
+
+// rangeGapMax is the most orders that are read needlessly between two that may match, to save a call.
+const rangeGapMax = 8
+
+// rangesAtDoor returns the ranges of the orders that a filter selects: of a season, or of f.Event if that is zero.
+func (f Finder) rangesAtDoor(ctx context.Context, filter *Filter, season holdfast.EventRef) iter.Seq2[query.Range, error] {
+	return func(yield func(query.Range, error) bool) {
+		e, err := f.indexedAtDoor(ctx, filter.index, season)
+		if err != nil {
+			if errors.Is(err, errNotIndexed) {
+				err = nil
+			}
+			yield(query.Range{Season: season.ID}, err)
+			return
+		}
+		for positions := range filter.batches(e, 0, ordersAtOnce) {
+			for len(positions) > 0 {
+				n := 1
+				for n < len(positions) && positions[n]-positions[n-1] <= rangeGapMax {
+					n++
+				}
+				if !yield(query.Range{Season: season.ID, From: positions[0], Limit: positions[n-1] - positions[0] + 1}, nil) {
+					return
+				}
+				positions = positions[n:]
+			}
+		}
+	}
+}
+
+func (f Finder) indexedAtDoor(ctx context.Context, x *Index, season holdfast.EventRef) (*indexedEvent, error) {
+	if season.ID != 0 {
+		event, err := f.Client.Event(ctx, season)
+		if err != nil {
+			return nil, err
+		}
+		f.Event = &event
+	}
+	return x.update(ctx, f)
 }
 
 // otherOrdersOfPurchase passes those that are for f.Event to yield.

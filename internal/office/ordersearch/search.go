@@ -38,6 +38,8 @@ type Finder struct {
 	Vault  *person.Vault // decrypts personal data; nil means names and email addresses are not available
 	// After, unless it is zero, is the last order of the page before. Search, Find and LookUp go on after it.
 	After Place
+	// OpenIndex, unless it is nil, lets Search, Find and FindGuests read only the orders that may match. If it fails, they read all.
+	OpenIndex func(context.Context) (*Index, error)
 }
 
 // Place names an order, and its position in the event's order of sale.
@@ -93,12 +95,22 @@ type Match struct {
 //   - an id with the prefix ord, hold, cmd, buyer, contact, promo, code or eff, the link to an order, or at least
 //     six digits of its id.
 //
-// Unless the text names one order or is a complete address, Search reads all orders of the event: see SearchIndex for
-// a faster way. An error ends the sequence.
+// Without OpenIndex, and for the texts that an index lacks, Search reads all orders of the event, unless the text names one
+// order or is a complete address. An error ends the sequence.
 func (f Finder) Search(ctx context.Context, text string) iter.Seq2[Match, error] {
+	return f.search(ctx, text, false)
+}
+
+// search may leave out the orders that are only similar if onlyExact is set.
+func (f Finder) search(ctx context.Context, text string, onlyExact bool) iter.Seq2[Match, error] {
 	text = strings.TrimSpace(text)
 	return func(yield func(Match, error) bool) {
 		if f.findNamed(ctx, text, yield) || f.findByAddress(ctx, text, yield) {
+			return
+		}
+		if filter := f.filterFor(ctx, text); filter != nil && f.isIndexed(ctx, text) {
+			filter.OnlyExact = onlyExact
+			f.SearchIndex(ctx, filter, ordersAtOnce)(yield)
 			return
 		}
 		q, err := f.parseQuery(ctx, text)
@@ -125,7 +137,7 @@ func (f Finder) Search(ctx context.Context, text string) iter.Seq2[Match, error]
 // Find is Search without the orders that are only similar.
 func (f Finder) Find(ctx context.Context, text string) iter.Seq2[report.Order, error] {
 	return func(yield func(report.Order, error) bool) {
-		for match, err := range f.Search(ctx, text) {
+		for match, err := range f.search(ctx, text, true) {
 			if !match.Similar && !yield(match.Order, err) {
 				return
 			}

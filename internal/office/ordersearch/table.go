@@ -61,9 +61,8 @@ func (m entryMaker) entryOf(o *report.Order) entry {
 		}
 	}
 	add(o.Payment)
-	if o.PurchaseCode() != o.Code { // the shard finds it only on the date on which the purchase began
-		add(o.PurchaseCode().String())
-	}
+	add(o.Code.String())
+	add(o.PurchaseCode().String()) // the shard finds it only on the date on which the purchase began
 	if o.Promo != (holdfast.PromoCode{}) {
 		add(o.Promo.String())
 	}
