@@ -3,7 +3,9 @@ package bench
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -41,6 +43,11 @@ func buyerReads() (all []feature) {
 		}})
 	}
 	return append(all,
+		feature{"/e/{past event}", []string{viaPage}, func(s *stage) func() {
+			address := "/e/" + s.nextPastEvent()
+			b := s.newBrowser()
+			return func() { b.get(address) }
+		}},
 		feature{"My tickets", []string{viaPage}, func(s *stage) func() {
 			b := s.newBrowser().get("/find?organization=" + company.Theatre)
 			address := s.nextRegular()
@@ -106,6 +113,14 @@ func clientRead(name string, call func(*stage) (things int, _ error)) feature {
 			s.fail(err)
 		}
 	}}
+}
+
+// nextPastEvent returns another offloaded event than the last calls did, as a crawler would ask for.
+func (s *stage) nextPastEvent() string {
+	offloadedBefore := time.Now().AddDate(0, -2, 0)
+	past := slices.DeleteFunc(slices.Clone(s.company.Events), func(e *company.Event) bool { return e.Starts.After(offloadedBefore) })
+	s.made.pastEventsAsked++
+	return past[s.made.pastEventsAsked%len(past)].Name
 }
 
 // nextRegular returns the address of another regular than the last calls did, because an address gets few codes.

@@ -34,6 +34,7 @@ type featureData struct {
 	gallerySeats    int
 	renewalMinutes  int // by which it was extended
 	regularsAsked   int
+	pastEventsAsked int
 	dashboard       []*browser
 }
 
