@@ -37,7 +37,7 @@ func buyerReads() (all []feature) {
 	}
 	for _, page := range []string{"", "/tickets.pdf", "/receipts.pdf"} {
 		all = append(all, feature{"/o/{order}" + page, []string{viaPage}, func(s *stage) func() {
-			b := s.buyOnPages()
+			b := s.boughtOnPages()
 			address := b.location.Path + page + "?" + b.location.RawQuery
 			return func() { b.get(address) }
 		}})
@@ -169,8 +169,14 @@ func (s *stage) buyOnPages() *browser {
 	s.until("the order's page", func() bool {
 		return strings.HasPrefix(b.location.Path, "/o/") || strings.HasPrefix(b.get("").location.Path, "/o/")
 	})
-	s.awaitOutbox()
 	return b
+}
+
+// boughtOnPages is buyOnPages for preparing a call. It waits until the order is paid, and opens its page again.
+func (s *stage) boughtOnPages() *browser {
+	b := s.buyOnPages()
+	s.awaitOutbox()
+	return b.get("")
 }
 
 // orderPage opens a page below that of the browser's order.
@@ -192,7 +198,7 @@ func buyerChanges() []feature {
 			return func() { s.buyWith(v, visitor.SeatSelection{Best: &visitor.Best{Count: 1}}) }
 		}},
 		{"transfer", page, func(s *stage) func() {
-			b := s.buyOnPages()
+			b := s.boughtOnPages()
 			friend := s.newAddress()
 			return func() { b.orderPage("/tickets/1", "").submit("transfer-h", "email", friend) }
 		}},
@@ -201,7 +207,7 @@ func buyerChanges() []feature {
 			return func() { s.fail(v.Transfer(s.ctx, order, 2, s.newAddress())) }
 		}},
 		{"return", page, func(s *stage) func() {
-			b := s.buyOnPages()
+			b := s.boughtOnPages()
 			return func() { b.orderPage("/tickets/1", "").submit("return-h", "action", "return") }
 		}},
 		{"return", api, func(s *stage) func() {
@@ -209,7 +215,7 @@ func buyerChanges() []feature {
 			return func() { s.fail(v.Return(s.ctx, order, 2)) }
 		}},
 		{"exchange", page, func(s *stage) func() {
-			b := s.buyOnPages()
+			b := s.boughtOnPages()
 			return func() {
 				b.orderPage("/change", "&date="+s.emptyDate().Event)
 				b.submit("change", "ticket", "1", "target", "section:"+company.ArenaStanding).submit("change-review")

@@ -212,7 +212,11 @@ func benchFeatures(ctx context.Context, out *console.Console, f featureFlags) (e
 		}
 		for _, row := range rows {
 			r.add(row, &f)
-			out.Progress("  %-50s %-4s %9.2f ms", row.Name, row.Interface, row.Costs[0].CPUMs)
+			var times strings.Builder
+			for _, cost := range row.Costs {
+				fmt.Fprintf(&times, " %9.2f ms", cost.CPUMs)
+			}
+			out.Progress("  %-50s %-4s%s", row.Name, row.Interface, &times)
 		}
 	}
 	slices.SortStableFunc(r.Features, func(a, b featureRow) int { return cmp.Compare(b.Ratio, a.Ratio) })

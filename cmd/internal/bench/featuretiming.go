@@ -113,16 +113,20 @@ func (s *stage) sample(x feature) (callSample, error) {
 		one.caller = s.commandCPU
 	}
 	answered := s.bytes.Load()
-	if s.awaitOutbox() || s.bytes.Load() > answered {
-		one.site = s.cpuTime() - siteBefore
+	if waited, asking := s.awaitOutbox(); waited || s.bytes.Load() > answered {
+		one.site = max(one.site, s.cpuTime()-siteBefore-asking)
 	}
 	one.bytes = s.bytes.Load()
 	return one, s.err
 }
 
-// awaitOutbox waits until no effect is pending, and reports whether any was.
-func (s *stage) awaitOutbox() (waited bool) {
+// awaitOutbox waits until no effect is pending, and reports whether any was. It also returns the CPU time that its questions
+// have cost the site. It judges that by the last one, during which the site had no other work.
+func (s *stage) awaitOutbox() (waited bool, asking time.Duration) {
+	questions := 0
 	s.until("the outbox to empty", func() bool {
+		questions++
+		before := s.cpuTime()
 		for effect, err := range conn.Of(s.client).Effects(s.ctx, s.arena.Shard) {
 			s.fail(err)
 			if !effect.DeadLettered() {
@@ -130,9 +134,10 @@ func (s *stage) awaitOutbox() (waited bool) {
 				return false
 			}
 		}
+		asking = time.Duration(questions) * (s.cpuTime() - before)
 		return true
 	})
-	return waited
+	return waited, asking
 }
 
 // until waits for a condition, unless the stage has failed. It asks ever less often, because asking costs the site CPU time.
