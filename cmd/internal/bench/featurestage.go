@@ -88,6 +88,7 @@ func (s *stage) open() (err error) {
 	date := s.company.Arena.Dates[0]
 	s.arena = date.EventRef
 	s.order = ask(s, organizer.GetOrder, organizer.OrderRef{Event: date.Name, Order: date.Order(company.Paid).ID.String()})
+	s.fillSearchIndex()
 	s.awaitRest(s.ctx)
 	return s.err
 }
@@ -97,6 +98,16 @@ const (
 	// stageSeatsMax is the quota of seats. Many features need a copy of the arena for each call.
 	stageSeatsMax = 50_000_000
 )
+
+// fillSearchIndex searches all events once. The frontend would otherwise read them in the background of some other feature.
+func (s *stage) fillSearchIndex() {
+	request := organizer.FindRequest{Query: "Nobody"}
+	for hasMore := true; hasMore; {
+		found := ask(s, organizer.FindOrders, request)
+		hasMore = found.HasMore
+		request.Cursor = found.NextCursor
+	}
+}
 
 func (s *stage) close() error {
 	var err error

@@ -37,7 +37,7 @@ func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, er
 		words := nameWords(text)
 		var alike []Guest
 		found := false
-		orders := f.ordersForDoor(ctx, text, func() bool { return found || len(alike) == similarGuestsMax })
+		orders := f.ordersForDoor(ctx, text, func() bool { return !found && len(alike) < similarGuestsMax })
 		code, codeErr := holdfast.ParseOrderCode(text)
 		likenessOf := func(o *report.Order, t holdfast.Ticket) likeness {
 			if codeErr == nil && code == o.PurchaseCode() { // the purchase began on another date
@@ -86,9 +86,9 @@ func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, er
 	}
 }
 
-// ordersForDoor returns those of report.DoorOrders that may have a guest for a text. It leaves out the orders that are only
-// similar once hasEnoughSimilar says so.
-func (f Finder) ordersForDoor(ctx context.Context, text string, hasEnoughSimilar func() bool) iter.Seq2[report.Order, error] {
+// ordersForDoor returns those of report.DoorOrders that may have a guest for a text. With an index, the orders that are only
+// similar follow after all others, as long as needsSimilar says so.
+func (f Finder) ordersForDoor(ctx context.Context, text string, needsSimilar func() bool) iter.Seq2[report.Order, error] {
 	return func(yield func(report.Order, error) bool) {
 		filter := f.filterFor(ctx, text)
 		if filter == nil {
@@ -96,6 +96,32 @@ func (f Finder) ordersForDoor(ctx context.Context, text string, hasEnoughSimilar
 			return
 		}
 		filter.withoutAddresses = true
+		filter.OnlyExact = true
+		seen := map[holdfast.OrderID]bool{}
+		for o, err := range f.selectedAtDoor(ctx, filter) {
+			seen[o.ID] = true
+			if !yield(o, err) || err != nil {
+				return
+			}
+		}
+		if !needsSimilar() {
+			return
+		}
+		filter.OnlyExact = false
+		for o, err := range f.selectedAtDoor(ctx, filter) {
+			if err == nil && seen[o.ID] {
+				continue
+			}
+			if !yield(o, err) || err != nil || !needsSimilar() {
+				return
+			}
+		}
+	}
+}
+
+// selectedAtDoor returns the orders that a filter selects, and some of their neighbours.
+func (f Finder) selectedAtDoor(ctx context.Context, filter *Filter) iter.Seq2[report.Order, error] {
+	return func(yield func(report.Order, error) bool) {
 		for _, season := range append([]holdfast.EventRef{{}}, f.Event.SeasonsAtDoor()...) {
 			for part, err := range f.rangesAtDoor(ctx, filter, season) {
 				if err != nil {
@@ -107,7 +133,6 @@ func (f Finder) ordersForDoor(ctx context.Context, text string, hasEnoughSimilar
 						return
 					}
 				}
-				filter.OnlyExact = hasEnoughSimilar()
 			}
 		}
 	}
