@@ -129,7 +129,22 @@ func writeCSV(w io.Writer, t Table) error {
 var looksLikeNumber = regexp.MustCompile(`(?i)^([ (.$€£]*\d[-+\d .,:/%e)]*( [ap]|[ap]m)?|` +
 	`\d+[-. /]*` + month + `[-\d. /]*|` + month + `[-. /]*\d+)$`)
 
-const month = `(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6}`
+const (
+	months = "jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec"
+	month  = `(` + months + `)[a-z]{0,6}`
+)
+
+// mayLookLikeNumber is true if looksLikeNumber matches. It spares names, ids, addresses and most labels that slow expression.
+func mayLookLikeNumber(text string) bool {
+	if !strings.ContainsAny(text, "0123456789") || strings.ContainsAny(text, "_@") {
+		return false
+	}
+	first := text[0] | 0x20 // in lower case
+	if first < 'a' || first > 'z' {
+		return true
+	}
+	return len(text) > 3 && strings.Contains(months, strings.ToLower(text[:3]))
+}
 
 // formulaAfterSeparator finds where a formula would begin in a spreadsheet that expects another separator than the comma, as
 // with German settings. It does not see our quotes either.
@@ -149,9 +164,7 @@ func escapeCSVText(text string) string {
 		return "'" + text
 	// A short integer without a leading zero is displayed unchanged even if it is read as a number, so leave it alone.
 	case text[0] != '0' && len(text) <= digitsShown && strings.Trim(text, "0123456789") == "":
-	case strings.EqualFold(text, "true"), strings.EqualFold(text, "false"),
-		// The ContainsAny checks avoid running the slow regular expression on names, ids and email addresses.
-		strings.ContainsAny(text, "0123456789") && !strings.ContainsAny(text, "_@") && looksLikeNumber.MatchString(text):
+	case strings.EqualFold(text, "true"), strings.EqualFold(text, "false"), mayLookLikeNumber(text) && looksLikeNumber.MatchString(text):
 		return `="` + text + `"`
 	}
 	return text
