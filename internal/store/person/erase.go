@@ -28,6 +28,13 @@ func (v *Vault) FindByEmail(
 	if err != nil {
 		return nil, err
 	}
+	return v.findByHash(ctx, c, event, mail, want)
+}
+
+// findByHash is FindByEmail for a caller that knows the address's hash in the event's organization.
+func (v *Vault) findByHash(
+	ctx context.Context, c *client.Client, event holdfast.EventRef, mail email.Address, want holdfast.EmailHash,
+) (found Records, _ error) {
 	if want == (holdfast.EmailHash{}) {
 		return nil, errNoAddress
 	}
@@ -128,7 +135,11 @@ func (v *Vault) FindEverywhere(ctx context.Context, c *client.Client, mail email
 	for some := range slices.Chunk(events, eventsAtOnce) {
 		byEvent := make([]Records, len(some))
 		err := parallel.Each(len(some), func(i int) (err error) {
-			byEvent[i], err = v.FindByEmail(ctx, c, some[i], mail)
+			if organization == "" {
+				byEvent[i], err = v.FindByEmail(ctx, c, some[i], mail)
+			} else { // it saves reading each event with its seating plan
+				byEvent[i], err = v.findByHash(ctx, c, some[i], mail, v.EmailHash(organization, mail))
+			}
 			return err
 		})
 		if err != nil {
