@@ -113,6 +113,12 @@ func orderChanges() []*recipe {
 		}),
 		op(organizer.EraseBuyer, newOrderRef).withFlags("--yes"),
 		op(organizer.WithdrawConsent, newOrderRef),
+		op(organizer.UpdateMetadata, func(s *stage) organizer.MetadataUpdate {
+			return organizer.MetadataUpdate{OrderAction: s.newOrder(), Metadata: holdfast.Metadata{"crm_id": "4711"}}
+		}).typed(func(_ *stage, in any) (string, []string) {
+			update := in.(*organizer.MetadataUpdate)
+			return "", []string{"order", "set-metadata", update.Event, update.Order, "--metadata", "crm_id=4711"}
+		}),
 		op(organizer.AddNote, func(s *stage) organizer.NoteRequest {
 			return organizer.NoteRequest{OrderAction: s.newOrder(), Text: "Comes late."}
 		}),
