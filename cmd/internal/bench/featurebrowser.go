@@ -3,6 +3,7 @@ package bench
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
@@ -57,10 +58,9 @@ func (b *browser) send(method, address, contentType, body string) *browser {
 		b.fail(err)
 		return b
 	}
-	defer response.Body.Close()
 	b.location = response.Request.URL
 	b.page, err = io.ReadAll(response.Body)
-	b.fail(err)
+	b.fail(errors.Join(err, response.Body.Close()))
 	b.want(response.StatusCode == http.StatusOK || response.StatusCode == http.StatusAccepted,
 		"%s %s: %s", method, target.Path, response.Status)
 	return b
