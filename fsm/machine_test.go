@@ -21,9 +21,10 @@ type shard struct {
 	ids   uint64 // serial number for command IDs
 	out   command.Output
 
-	version uint8  // the cluster version of its entries; 0: the latest
-	packed  []byte // the most recent log entry, encoded
-	applied func() // called after each entry; may be nil
+	version uint8    // the cluster version of its entries; 0: the latest
+	packed  []byte   // the most recent log entry, encoded
+	applied func()   // called after each entry; may be nil
+	entries [][]byte // see keepEntry
 
 	idsNameShard bool // if true, command IDs include the shard number; needed after an event changes shards
 }
@@ -124,6 +125,7 @@ func (s *shard) apply(packed []byte) {
 	s.index++
 	s.packed = packed
 	s.m.Apply(s.index, packed, &s.out)
+	s.keepEntry(packed)
 	s.checkInvariants()
 	if s.applied != nil {
 		s.applied()

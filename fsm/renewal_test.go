@@ -479,3 +479,11 @@ func BenchmarkRenewalOfAStadium(b *testing.B) {
 		b.ReportMetric(s.longest.Seconds()*1000, "longest-entry-ms")
 	}
 }
+
+func TestStaffEmailARightAgainWhileItIsOpen(t *testing.T) {
+	s := newTarget(t, true)
+	s.renew(rightsTo(1, 0))
+	s.must(holdfast.OK, &command.EmailRights{Ticket: oldTicket(1, 1)})
+	s.must(holdfast.OK, &command.DeclineRights{Tickets: oldTickets(1, 1)})
+	s.must(holdfast.RightNotOpen, &command.EmailRights{Ticket: oldTicket(1, 1)})
+}

@@ -400,3 +400,12 @@ func TestCheckFindsFaultsOfSingleGames(t *testing.T) {
 		})
 	}
 }
+
+func TestAHolderReturnsAGameAndTakesItBack(t *testing.T) {
+	c := newClubWithGames(t)
+	order := c.payOnline(theEvent, "pi_1", 0)
+	c.must(holdfast.OK, (*command.ChangeGame)(c.game(order, 1, 1, holdfast.ReturnGame)))
+	equal(t, "states", c.gameStates(order), "[covered returned covered]")
+	c.must(holdfast.OK, (*command.ChangeGame)(c.game(order, 1, 1, holdfast.TakeBackGame)))
+	equal(t, "states", c.gameStates(order), "[covered own_ticket covered]")
+}

@@ -192,6 +192,10 @@ func (r *reader) readShard(m *fsm.Machine, log *Log) error {
 		r.readEvent()
 		r.readBallots(&e.Spec, named)
 		r.readOrders(m)
+		r.readBankTransfers(&e.Spec)
+		r.readSeasonAndVouchers(&e.Spec)
+		r.readRenewal()
+		r.readImports()
 		r.readHoldsAndVisitors(m, named)
 	}
 	r.prefix = ""
@@ -363,6 +367,8 @@ func (r *reader) readDirectory(m *directory.Machine, log *Log) error {
 			ask(r, query.Customers, request, c.Organization, c.Address)
 			ask(r, query.CustomerPage, query.CustomerPageRequest{Organization: c.Organization}, c.Organization)
 			ask(r, query.UnconvertedEvents, none)
+		case *command.PutBankRecords:
+			r.readBank(c)
 		case *command.RecordEmailProblem:
 			request := query.EmailProblemsRequest{Organization: c.Organization, Address: c.Address}
 			ask(r, query.EmailProblems, request, c.Organization, c.Address)

@@ -15,11 +15,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file freezes the logs of a release. It picks among the runs of the reference model, and adds the scripts' logs.
+// This file freezes the logs of a release. It picks among the runs of the reference model and of the tests of fsm, and adds
+// the scripts' logs.
 
 var (
 	version = flag.String("record", "", "freeze the logs of this build as this version: see the package's comment")
-	logsDir = flag.String("logs", "", "with -record: the folder that the reference model has filled with -save-logs")
+	logsDir = flag.String("logs", "", "with -record: the folder that other tests have filled with -save-logs")
 )
 
 // Without -record, it freezes the scripts' logs into a temporary folder, and replays them.
@@ -33,7 +34,9 @@ func TestRecord(t *testing.T) {
 		}
 		saved, err := Load(*logsDir)
 		must(t, err)
-		saved = slices.DeleteFunc(saved, func(run *Run) bool { return len(run.Logs) == 0 || limitsExports(t, run) })
+		saved = slices.DeleteFunc(saved, func(run *Run) bool { // some tests give their shard the directory's number
+			return len(run.Logs) == 0 || holdfast.ShardID(run.Logs[0].Shard) == holdfast.Directory || limitsExports(t, run)
+		})
 		for _, run := range saved {
 			keepRealCommands(t, run)
 		}

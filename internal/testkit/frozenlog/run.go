@@ -6,7 +6,7 @@
 // new folder:
 //
 //	logs=$(mktemp -d)
-//	go test ./internal/testkit/refmodel -save-logs "$logs"
+//	go test ./fsm ./internal/testkit/refmodel -save-logs "$logs"
 //	go test ./internal/testkit/frozenlog -v -run TestRecord -record v0.2.0 -logs "$logs"
 package frozenlog
 
