@@ -3,7 +3,6 @@ package node_test
 import (
 	"errors"
 	"flag"
-	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -23,13 +22,13 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-var rewrite = flag.Bool("rewrite", false,
-	"write the data folder of the newest cluster version, which is not released yet: see docs/internals/compatibility.md")
+var freezeRelease = flag.String("freeze-release", "",
+	"keep the data folder of this build as that of a version, such as v0.2.0: see docs/internals/compatibility.md")
 
-// storedFolder returns the path of the test fixture for a cluster version. A fixture is a .tar.gz file with the data
-// folder of a single-node cluster after a small sale. Each release adds a fixture.
-func storedFolder(version int) string {
-	return filepath.Join("testdata", fmt.Sprintf("member-v%v.tar.gz", version))
+// storedFolder returns the path of the test fixture for a release. A fixture is a .tar.gz file with the data
+// folder of a single-node cluster after a small sale. That of v0.1.0 is named after its cluster version.
+func storedFolder(release string) string {
+	return filepath.Join("testdata", "member-"+release+".tar.gz")
 }
 
 // TestStoredMemberStarts starts this build on the data folder of each release: identity, votes, log, snapshots, archives
@@ -38,8 +37,11 @@ func storedFolder(version int) string {
 func TestStoredMemberStarts(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join("testdata", "member-v*.tar.gz"))
 	own := filepath.Join(t.TempDir(), "own.tar.gz")
-	if *rewrite {
-		own = storedFolder(upgrade.Latest)
+	if *freezeRelease != "" {
+		own = storedFolder(*freezeRelease)
+		if _, err := os.Stat(own); err == nil {
+			t.Fatalf("%s exists, and the folder of a release never changes", own)
+		}
 	}
 	synctest.Test(t, func(t *testing.T) { writeMember(t, own) })
 	for _, file := range append(files, own) {
