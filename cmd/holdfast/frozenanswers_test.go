@@ -24,12 +24,15 @@ import (
 
 const organizerPath = "/api/v1/organizer"
 
-// recordedAnswer is a GET request, and what a site has answered.
+// recordedAnswer is a request that changes nothing, and what a site has answered.
 type recordedAnswer struct {
 	Authorization string `json:"authorization,omitempty"`
 	Path          string `json:"path"`
 	Status        int    `json:"status"`
 	Body          any    `json:"body"` // see decodeAnswer
+
+	Search jsonObject `json:"search,omitempty"` // the body of a POST; without it, the request is a GET
+	Until  time.Time  `json:"until,omitzero"`   // when the site may forget the answer, if ever
 }
 
 // siteClient calls the APIs of one site. It uses no Go types of the product, which change from release to release.
@@ -71,6 +74,15 @@ func (c siteClient) send(authorization, method, path string, request any) (statu
 		return status != http.StatusTooManyRequests && status != http.StatusServiceUnavailable
 	})
 	return status, body
+}
+
+// repeat makes the request of a recorded answer.
+func (c siteClient) repeat(a recordedAnswer) (status int, body any) {
+	c.t.Helper()
+	if a.Search != nil {
+		return c.send(a.Authorization, http.MethodPost, a.Path, a.Search)
+	}
+	return c.send(a.Authorization, http.MethodGet, a.Path, nil)
 }
 
 // call is send for a request that must succeed.

@@ -18,7 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/simulation/visitor"
 )
 
-// This file does the business of the site that TestFreezeSite keeps. Add each new feature to it before a release.
+// This file does the business of the site that TestFreezeSite keeps. Add each new feature to it, or to
+// frozenclub_test.go, before a release.
 
 const (
 	theatre = "theatre-d-ete"
@@ -26,6 +27,8 @@ const (
 
 	orderLink = `(/o/\w+\?[^"<\s]+)`
 )
+
+var frozenOrganizations = []string{theatre, cellar, club}
 
 // onlineOrder is an order with the Authorization header of its buyer, the id of its payment at the provider, and its link.
 type onlineOrder struct{ id, buyer, payment, link string }
@@ -56,9 +59,11 @@ func standingTickets(section, count int) jsonObject {
 
 func (w *siteWriter) foundOrganizations() {
 	w.owner.open(http.StatusOK, w.process.setup, "organization", "Théâtre d'Été", "email", "olga@example.org")
-	w.run("user set cellar olga@example.org owner")
-	w.run("organization set cellar --payment-accounts acct_sandbox --events 50")
-	for _, organization := range []string{theatre, cellar} {
+	for _, organization := range []string{cellar, club} {
+		w.run("user set " + organization + " olga@example.org owner")
+		w.run("organization set " + organization + " --payment-accounts acct_sandbox --events 50")
+	}
+	for _, organization := range frozenOrganizations {
 		w.keys[organization] = "Bearer " + w.run("api-key create "+organization+" office owner")
 	}
 	for _, role := range []string{"box-office", "check-in", "support", "auditor", "viewer"} {
@@ -117,6 +122,7 @@ func (w *siteWriter) doFirstHalf() (business openBusiness) {
 	w.transferAndExchange("Otto", "Pia")
 	w.fillWaitlist()
 	w.erase(w.buy("tour-kiel", bestSeats(1), buyerNamed("Erased")))
+	w.doClubsFirstHalf()
 
 	w.buyBallotOffer(entrants)
 	w.run("order refund reading-early " + reading.id + " --ticket 2")
@@ -145,6 +151,7 @@ func (w *siteWriter) sellTour() (business openBusiness) {
 	ada["campaign"] = "utm_source=newsletter&utm_campaign=spring"
 	ada["billing"] = jsonObject{"name": "Analytical Engines Ltd", "address": "1 Hill Road, Portside", "tax_id": "GB123456789"}
 	business.online = w.buy("tour-kiel", jsonObject{"best": jsonObject{"count": 3}, "add_ons": jsonObject{"Parking": 1}}, ada)
+	w.confirmConsent("Ada")
 	w.scanLater("tour-kiel", w.codeOf(business.online, "1")) // before it is reseated
 	w.scanLater("tour-kiel", w.codeOf(business.online, "2"))
 	w.run("order refund tour-kiel " + business.online.id + " --ticket 3")
@@ -198,6 +205,7 @@ func (w *siteWriter) doSecondHalf(business openBusiness) {
 	}
 	w.run("event email tour-turku --subject Tram --yes --wait --text", "The car park is closed.")
 	w.run("event postpone festival --yes --wait --starts", "2096-07-13 14:00")
+	w.doClubsSecondHalf()
 }
 
 // transferAndExchange lets a buyer give one ticket to a friend, and pay to exchange another for the second date.
@@ -219,6 +227,10 @@ func (w *siteWriter) transferAndExchange(buyer, friend string) {
 func (w *siteWriter) offerTicket(order onlineOrder, friend string) (acceptPath string) {
 	address := textAt(buyerNamed(friend), "email")
 	w.post(order.buyer, order.path()+"/tickets/1/transfer", jsonObject{"email": address})
+	return w.awaitOffer(address)
+}
+
+func (w *siteWriter) awaitOffer(address string) (acceptPath string) {
 	return "/api/v1/orders/" + w.awaitEmail(address, `/o/(\w+/accept\?[^"<\s]+)`)
 }
 
@@ -286,6 +298,7 @@ func (w *siteWriter) leaveWorkUnfinished() {
 	open.PaidHold = textAt(w.post(open.PaidBy, "/api/v1/events/matinee/holds", bestSeats(3)), "id")
 	atBank := w.checkOut(open.PaidBy, open.PaidHold, "", buyerNamed("Dana"), visitor.IDEAL)
 	w.awaitOutbox()
+	open.BankReference = w.beginBankTransfer("matinee", "Elke") // its reminder stays in the outbox
 
 	// The provider has begun the first refund, never hears of the second, and cannot tell the site of the payment.
 	provider := "Bearer " + strings.TrimSpace(readFile(w.t, filepath.Join(w.dir, servedir.SandboxKey)))
@@ -336,6 +349,9 @@ func (w *siteWriter) sell(event string, request jsonObject) string {
 func (w *siteWriter) keyFor(event string) string {
 	if event == "club-night" || event == "matinee" {
 		return w.keys[cellar]
+	}
+	if strings.HasPrefix(event, club) {
+		return w.keys[club]
 	}
 	return w.keys[theatre]
 }

@@ -28,9 +28,12 @@ var changingValues = []exception{
 	{`/overview$`, `\.(at_ms|sold_last_minute|last_hour|problems\.recent_paid)`},
 	{`/(statement|door-list)$`, `\.at`},
 	{`/ledger(/totals)?\?`, `\.months\.\d+\.closed|\.\d+\.state`},
+	{`/voucher-report\?`, `\.items\.\d+\.closed`},
 	{`/api-keys$`, `.*\.last_used_at`},
 	// The link that staff get with an order lasts 15 minutes.
 	{`/organizer/.*order`, `(\.items\.\d+)?\.url`},
+	// The links in My tickets expire too.
+	{`/my-tickets\?`, `\.dates\.\d+\.\w+\.\d+\.(url|token|receipts\.\d+)`},
 	// Since v0.2.0, the link names the address instead of an order. checkUnsubscribeLinks uses the recorded one.
 	{`/mailing-list$`, `\.\d+\.unsubscribe_url`},
 	// A refusal keeps its status and its code, and may get other words.
@@ -60,15 +63,23 @@ var overcounted = map[exception]float64{
 	{`/organizer/sales\?`, `\.(days|totals)\.0\.tickets_back`}:     exchanges,
 }
 
+// reloadedRevisions are those of the offloaded events. Earlier reads reload them, and the shop's cache follows a moment later.
+// The revisions of v0.1.0 are far too low for that to matter.
+var reloadedRevisions = []exception{{`^/api/v1/events/(reading-|open-air)`, `\.revision`}}
+
 // runningMsMax is how far the clock of holds may run between the record and the test.
 const runningMsMax = 10 * 60 * 1000
 
-// lossesOf returns what the answer got lacks.
-func lossesOf(want recordedAnswer, got any) []string {
+// lossesOf returns what the answer got lacks, of that of a release.
+func lossesOf(release string, want recordedAnswer, got any) []string {
 	c := comparison{ignored: exceptionsFor(want.Path, changingValues), newLines: exceptionsFor(want.Path, newLines),
 		isForBuyers: strings.HasPrefix(want.Path, "/api/v1/events/")}
-	for e, by := range overcounted {
-		c.overcounted = append(c.overcounted, overcount{exceptionsFor(want.Path, []exception{e}), by})
+	if release == "v0.1.0" {
+		for e, by := range overcounted {
+			c.overcounted = append(c.overcounted, overcount{exceptionsFor(want.Path, []exception{e}), by})
+		}
+	} else {
+		c.ignored = append(c.ignored, exceptionsFor(want.Path, reloadedRevisions)...)
 	}
 	c.compare("", got, want.Body)
 	return c.losses
@@ -183,7 +194,7 @@ func TestChangedAnswersAreFound(t *testing.T) {
 		"a changed line":   {receipt, "Invoice 1\nTotal 6.00", 1},
 		"a removed line":   {receipt, "Invoice 1", 1},
 	} {
-		if got := lossesOf(c.want, c.got); len(got) != c.losses {
+		if got := lossesOf("v0.1.0", c.want, c.got); len(got) != c.losses {
 			t.Errorf("%s: got the losses %q, want %d", name, got, c.losses)
 		}
 	}

@@ -3,6 +3,8 @@
 package main
 
 import (
+	"cmp"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -61,7 +63,7 @@ func (w *siteWriter) recordSettled() {
 	// Later reads add to the audit logs and the histories, so these come first.
 	var events []siteEvent
 	orders := map[siteEvent][]string{} // their paths
-	for _, organization := range []string{theatre, cellar} {
+	for _, organization := range frozenOrganizations {
 		key := w.keys[organization]
 		keep(key, organizerPath+"/audit?limit=200")
 		for _, item := range itemsAt(keep(key, organizerPath+"/events"), "items") {
@@ -79,7 +81,7 @@ func (w *siteWriter) recordSettled() {
 		}
 	}
 
-	for _, organization := range []string{theatre, cellar} {
+	for _, organization := range frozenOrganizations {
 		for _, read := range readsOfAnOrganization {
 			keep(w.keys[organization], organizerPath+"/"+read)
 		}
@@ -116,18 +118,63 @@ func (w *siteWriter) recordSettled() {
 	for _, event := range events {
 		for _, path := range orders[event] {
 			for _, ticket := range itemsAt(keep(event.Authorization, path+"/tickets"), "tickets") {
-				if code := textAt(ticket, "code"); code != "" {
-					w.scanLater(event.Name, code)
+				if code := textAt(ticket, "code"); code != "" && event.Name == voucherShop {
+					w.keepSearch(event.Authorization, organizerPath+"/vouchers/search", jsonObject{"voucher": code})
+				} else if code != "" {
+					w.scanLater(cmp.Or(gameOfSeason[event.Name], event.Name), code)
 				}
 			}
 		}
 	}
 }
 
+func (w *siteWriter) keepSearch(authorization, path string, search jsonObject) {
+	w.facts.Answers = append(w.facts.Answers, recordedAnswer{Authorization: authorization, Path: path, Search: search,
+		Status: http.StatusOK, Body: w.post(authorization, path, search)})
+}
+
+// recordClub records the reads that only the club has answers to. All must succeed.
+func (w *siteWriter) recordClub() {
+	today := time.Now().UTC()
+	keepUntil := func(until time.Time, authorization, path string) any {
+		body := w.get(authorization, path)
+		w.facts.Answers = append(w.facts.Answers,
+			recordedAnswer{Authorization: authorization, Path: path, Status: http.StatusOK, Body: body, Until: until})
+		return body
+	}
+	keep := func(path string) any { return keepUntil(time.Time{}, w.keys[club], organizerPath+path) }
+
+	year := today.Format("2006")
+	for _, path := range []string{
+		"/ledger?period=" + year, "/ledger/receipts?period=" + year, "/order-changes?limit=200",
+		"/events/" + bearsGame + "/orders?metadata=crm_id", "/cash-report?day=" + today.Format(time.DateOnly), "/voucher-shops", "/voucher-report?period=" + today.Format("2006-01"),
+		"/events/" + thisSeason + "/season-report", "/events/" + nextSeason + "/renewal", "/events/" + nextSeason + "/renewal/rights",
+		"/events/" + nextSeason + "/renewal/export?format=csv",
+	} {
+		keep(path)
+	}
+	for _, order := range itemsAt(keep("/events/"+thisSeason+"/orders"), "items") {
+		for ticket := range itemsAt(order, "tickets") {
+			keep(fmt.Sprintf("/events/%s/orders/%s/games?ticket=%d", thisSeason, textAt(order, "order"), ticket+1))
+		}
+	}
+	for _, event := range []siteEvent{w.facts.OnSale, w.clubEvent(thisSeason)} {
+		for _, job := range itemsAt(keepUntil(time.Time{}, event.Authorization, event.path()+"/imports"), "items") {
+			keepUntil(time.Time{}, event.Authorization, event.path()+"/imports/"+textAt(job, "id"))
+		}
+	}
+	for _, read := range []string{"accounts", "entries", "refunds"} { // bank entries are deleted after 400 days
+		keepUntil(today.AddDate(0, 0, 398), w.keys[club], organizerPath+"/bank/"+read)
+	}
+	for _, session := range w.customers { // which lasts 180 days
+		keepUntil(today.AddDate(0, 0, 179), session, "/api/v1/my-tickets?organization="+club)
+	}
+}
+
 // recordUnfinished records the event with the unfinished work, and makes sure that the work is still there.
 func (w *siteWriter) recordUnfinished() {
 	open := &w.facts.Unfinished
-	reads := []string{"/orders", "/payment-links", "/holds/" + open.PaidHold}
+	reads := []string{"/orders", "/payment-links", "/bank-transfers", "/holds/" + open.PaidHold}
 	for _, hold := range open.Holds {
 		reads = append(reads, "/holds/"+hold.ID)
 	}

@@ -44,6 +44,17 @@ type siteFacts struct {
 	OnSale       siteEvent      `json:"on_sale"`
 	MistypedIBAN *siteEvent     `json:"mistyped_iban,omitempty"` // nil if the release refused it
 	Unfinished   unfinishedWork `json:"unfinished"`
+	Club         *clubFacts     `json:"club,omitempty"` // nil before v0.2.0
+
+	release string // the name of its folder
+}
+
+// clubFacts is what a club can go on with.
+type clubFacts struct {
+	Game       siteEvent `json:"game"`
+	Vouchers   []string  `json:"vouchers"` // codes, each of which can pay for a ticket of Game
+	NextSeason siteEvent `json:"next_season"`
+	OpenRight  string    `json:"open_right"` // the ticket that has a first right in NextSeason
 }
 
 // siteEvent is an event, with the Authorization header of its owner.
@@ -77,6 +88,8 @@ type unfinishedWork struct {
 	// Transfer is the path at which a friend can accept a ticket until TransferUntil.
 	Transfer      string    `json:"transfer"`
 	TransferUntil time.Time `json:"transfer_until"`
+	// BankReference is that of a seat which waits for a bank transfer, at least until TransferUntil. It is empty before v0.2.0.
+	BankReference string `json:"bank_reference,omitempty"`
 }
 
 // openHold is a hold of a buyer, or that of a payment link.
@@ -141,6 +154,7 @@ func readSiteFacts(t *testing.T, file string) (facts siteFacts) {
 	unpacked, err := gzip.NewReader(strings.NewReader(readFile(t, file)))
 	must(t, err)
 	must(t, json.NewDecoder(unpacked).Decode(&facts))
+	facts.release = filepath.Base(filepath.Dir(file))
 	return facts
 }
 
@@ -184,6 +198,9 @@ func (s *frozenSite) check() {
 	s.checkUnsubscribeLinks()
 	s.checkLaterImports()
 	s.sellAndScan(s.facts.OnSale, bestSeats(1))
+	if s.facts.Club != nil {
+		s.goOnWithClub(*s.facts.Club)
+	}
 	s.finishWork()
 	awaitPayments(s.t, s.dir)
 	for _, event := range []siteEvent{s.facts.OnSale, s.facts.Unfinished.Event} {
@@ -195,12 +212,15 @@ func (s *frozenSite) check() {
 
 func (s *frozenSite) compare(answers []recordedAnswer) {
 	for _, want := range answers {
-		status, body := s.send(want.Authorization, http.MethodGet, want.Path, nil)
+		if !want.Until.IsZero() && time.Now().After(want.Until) {
+			continue
+		}
+		status, body := s.repeat(want)
 		if status != want.Status {
 			s.t.Errorf("%s: status %d, want %d: %v", want.Path, status, want.Status, body)
 			continue
 		}
-		for _, loss := range lossesOf(want, body) {
+		for _, loss := range lossesOf(s.facts.release, want, body) {
 			s.t.Errorf("%s: %s", want.Path, loss)
 		}
 	}
@@ -266,6 +286,29 @@ func (s *frozenSite) checkEnters(event siteEvent, sale any) {
 	}
 }
 
+// goOnWithClub spends what is left of the vouchers, and renews a season ticket.
+func (s *frozenSite) goOnWithClub(facts clubFacts) {
+	game := facts.Game
+	for _, code := range facts.Vouchers {
+		s.checkEnters(game, s.post(game.Authorization, game.path()+"/orders", jsonObject{"best": 1, "by": "voucher", "vouchers": []string{code}}))
+	}
+	next := facts.NextSeason
+	hold := s.post(next.Authorization, next.path()+"/renewal/holds", jsonObject{"tickets": []string{facts.OpenRight}})
+	s.post(next.Authorization, next.path()+"/orders", jsonObject{"hold": textAt(hold, "hold"), "by": "cash"})
+}
+
+// payBankTransfer records the money of the open transfer. After TransferUntil, the site may have forgotten its reference.
+func (s *frozenSite) payBankTransfer(work unfinishedWork) {
+	event := work.Event
+	status, paid := s.send(event.Authorization, http.MethodPost, event.path()+"/bank-transfers/payments",
+		jsonObject{"reference": work.BankReference, "amount_minor": 2000})
+	if status == http.StatusOK {
+		s.checkEnters(event, paid)
+	} else if time.Now().Before(work.TransferUntil) {
+		s.t.Errorf("paying the bank transfer %s: status %d, want %d: %v", work.BankReference, status, http.StatusOK, paid)
+	}
+}
+
 // finishWork checks that all unfinished work ends. The clock of holds stands still while a site is stopped, so they can
 // be paid at any date.
 func (s *frozenSite) finishWork() {
@@ -275,6 +318,9 @@ func (s *frozenSite) finishWork() {
 	for _, hold := range work.Holds {
 		s.checkOut(hold.Buyer, hold.ID, hold.Token, buyerNamed("Late"), visitor.CardAccepted)
 		s.checkEnters(event, s.awaitSale(hold.Buyer, "/api/v1/holds/"+hold.ID+"/confirm"+hold.Token))
+	}
+	if work.BankReference != "" {
+		s.payBankTransfer(work)
 	}
 	await(s.t, "the end of all holds", patience, func() bool {
 		return textAt(s.get(event.Authorization, event.path()), "holds") == "0" || sleep(100*time.Millisecond)

@@ -25,7 +25,7 @@ import (
 )
 
 // This file freezes the site of a release: it runs the release's own program, stops it in several ways, and keeps the
-// files. frozenbusiness_test.go fills the site, and frozenrecord_test.go records what it answers.
+// files. frozenbusiness_test.go and frozenclub_test.go fill the site, and frozenrecord_test.go records what it answers.
 
 var (
 	freezeRelease = flag.String("freeze-release", "", "the version whose site TestFreezeSite writes, such as v0.2.0")
@@ -44,6 +44,7 @@ type siteWriter struct {
 	keys    map[string]string // those of the owners, by organization
 
 	refundLinks []string // of the orders whose refunds are under way
+	customers   []string // the Authorization headers of sessions in My tickets
 }
 
 func TestFreezeSite(t *testing.T) {
@@ -101,6 +102,7 @@ func TestFreezeSite(t *testing.T) {
 	// Scans change the site, and so do reads that are logged: they reload offloaded events. So the copies are made first.
 	w.start()
 	w.recordSettled()
+	w.recordClub()
 	w.recordScans()
 	w.process.stop()
 	w.writeFacts(filepath.Join(release, siteFactsFile))
