@@ -6,11 +6,21 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file takes commands that no leader sends out of the reference model's logs. The model tries wrong hashes and
 // damaged parts of exports. Only a build that writes the same bytes as the release could refuse them in the same way.
+
+// isOfRealShards reports whether a run has logs, and a node could have them. Some tests give their shard the directory's number,
+// or apply malformed commands.
+func isOfRealShards(run *Run) bool {
+	return len(run.Logs) > 0 && !slices.ContainsFunc(run.Logs, func(log *Log) bool {
+		_, err := log.decode()
+		return err != nil || holdfast.ShardID(log.Shard) == holdfast.Directory
+	})
+}
 
 // limitsExports reports whether a run has lowered the size of exports, so that its results depend on their format.
 func limitsExports(t *testing.T, run *Run) bool {

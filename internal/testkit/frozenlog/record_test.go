@@ -34,9 +34,7 @@ func TestRecord(t *testing.T) {
 		}
 		saved, err := Load(*logsDir)
 		must(t, err)
-		saved = slices.DeleteFunc(saved, func(run *Run) bool { // some tests give their shard the directory's number
-			return len(run.Logs) == 0 || holdfast.ShardID(run.Logs[0].Shard) == holdfast.Directory || limitsExports(t, run)
-		})
+		saved = slices.DeleteFunc(saved, func(run *Run) bool { return !isOfRealShards(run) || limitsExports(t, run) })
 		for _, run := range saved {
 			keepRealCommands(t, run)
 		}
