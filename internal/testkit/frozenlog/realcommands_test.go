@@ -99,8 +99,10 @@ func (k *knownExports) rewrite(t *testing.T, m *fsm.Machine, e *Entry) {
 
 func needsExport(c command.Command) bool {
 	switch c := c.(type) {
-	case *command.FinishOffload, *command.ReloadEvent:
+	case *command.FinishOffload:
 		return true
+	case *command.ReloadEvent:
+		return !c.Reserve
 	case *command.MigrateEvent:
 		return c.Step == command.MigrationReceive || c.Step == command.MigrationImport
 	}
