@@ -36,8 +36,9 @@ func (s *shard) saveLog() {
 	for i, entry := range s.entries {
 		replayed.Apply(uint64(i+1), entry, &command.Output{})
 	}
-	got, want := replayed.StateView(), s.m.StateView()
+	got := replayed.StateView()
 	defer got.Release()
+	want := s.m.StateView()
 	defer want.Release()
 	if got.Digest() == want.Digest() {
 		SaveLog(s, cfg, s.entries)
