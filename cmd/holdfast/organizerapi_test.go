@@ -17,6 +17,8 @@ func TestOrganizerAPIGuide(t *testing.T) {
 	r := newGuideReader(t, "curl", "jq")
 	r.run(sandboxOrganization)
 	r.follow("developers/organizer-api.md", "http://127.0.0.1:8080", r.shop)
+	mustContain(t, r.run(`code=$(holdfast order list recital --metadata crm_id=4711 -o json | jq -r .code)
+holdfast order set-metadata recital $code --metadata "seat=aisle, front"`), "crm_id=4711", "seat=aisle, front")
 
 	out := r.run(
 		`export HOLDFAST_API_KEY=$(holdfast api-key create city-theatre nightly auditor) HOLDFAST_SITE=` + r.shop + `

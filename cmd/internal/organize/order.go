@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -115,6 +116,9 @@ func drawOrder(w io.Writer, o organizer.Order) {
 	drawBalance(w, &o, money)
 	money("charged back", o.ChargedBackMinor)
 	console.Row(w, "sold at", o.SoldAt)
+	for _, key := range slices.Sorted(maps.Keys(o.Metadata)) {
+		console.Row(w, "metadata", key+"="+o.Metadata[key])
+	}
 	for _, t := range o.Tickets {
 		console.Row(w, "ticket "+t.Name,
 			fmt.Sprintf("%s, %s, %s", t.Seat, console.Minor(t.Amounts.TotalMinor, o.Amount.Currency),
