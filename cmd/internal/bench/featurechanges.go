@@ -349,6 +349,7 @@ func eventChanges() []*recipe {
 func changesOfAllOrders() []*recipe {
 	soldEvent := func(s *stage) organizer.EventAction {
 		event, _ := s.newSoldEvent()
+		s.expectEmails(event.Event)
 		return event
 	}
 	awaitImport := func(state string) func(*stage, any) {
@@ -367,7 +368,12 @@ func changesOfAllOrders() []*recipe {
 			r.Import = job
 			return r
 		}).finishedBy(awaitImport("undone")),
-		op(organizer.StartRenewal, func(s *stage) organizer.RenewalRequest { return s.renewalOf(s.newOpenEvent()) }),
+		op(organizer.StartRenewal, func(s *stage) organizer.RenewalRequest {
+			request := s.renewalOf(s.newOpenEvent())
+			s.awaitOutbox()
+			s.emailsDue = s.mail.Received.Load() + s.made.seasonHolders // later orders may have no address
+			return request
+		}).finishedBy(awaitExpectedEmails),
 		op(organizer.EndRenewal, func(s *stage) organizer.EventRef {
 			request := s.renewalOf(s.newDraft())
 			ask(s, organizer.StartRenewal, request)
@@ -382,15 +388,15 @@ func changesOfAllOrders() []*recipe {
 			request := s.holderEmail()
 			request.EventAction = soldEvent(s)
 			return request
-		}),
+		}).finishedBy(awaitExpectedEmails),
 		op(organizer.PostponeEvent, func(s *stage) organizer.Postponement {
 			return organizer.Postponement{EventAction: soldEvent(s), Starts: inDays(60), Confirm: true}
-		}),
+		}).finishedBy(awaitExpectedEmails),
 		op(organizer.ChangeVenue, func(s *stage) organizer.VenueChange {
 			return organizer.VenueChange{EventAction: soldEvent(s), Name: "Stadium", Confirm: true}
-		}),
+		}).finishedBy(awaitExpectedEmails),
 		op(organizer.CancelEvent, func(s *stage) organizer.Cancellation {
 			return organizer.Cancellation{EventAction: soldEvent(s), Confirm: true}
-		}),
+		}).finishedBy(awaitExpectedEmails),
 	}
 }

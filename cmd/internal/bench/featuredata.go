@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/simulation/company"
@@ -26,6 +27,7 @@ const (
 type featureData struct {
 	season, renewal string // the names of events
 	rights          []string
+	seasonHolders   int64    // that were imported
 	invoices        []string // the numbers of the arena's open ones
 	voucher         organizer.Voucher
 	hasCodes        bool
@@ -140,6 +142,19 @@ func (s *stage) awaitImports(event, state string) {
 	})
 }
 
+// expectEmails notes that the next call emails the holders of each order of an event.
+func (s *stage) expectEmails(event string) {
+	s.awaitOutbox()
+	e, err := s.client.Event(s.ctx, client.Named(event))
+	s.fail(err)
+	s.emailsDue = s.mail.Received.Load() + int64(e.Orders)
+}
+
+// awaitExpectedEmails waits for those emails. The shard adds them to the outbox in steps, so it may be empty in between.
+func awaitExpectedEmails(s *stage, _ any) {
+	s.until("the holders' emails", func() bool { return s.mail.Received.Load() >= s.emailsDue })
+}
+
 // ticketsFile returns another seller's list of tickets for scattered seats of the arena, in orders of irregular sizes.
 func (s *stage) ticketsFile() []byte {
 	file := bytes.NewBufferString("order,code,name,email,section,row,seat,price\n")
@@ -177,6 +192,9 @@ seasons: [{name: %[1]s, title: Season ticket, prices: {Lower: 75, Upper: 50, Gal
 		}
 		s.importFile(name, s.ticketsFile())
 		s.made.season = name
+		e, err := s.client.Event(s.ctx, client.Named(name))
+		s.fail(err)
+		s.made.seasonHolders = int64(e.Orders)
 	}
 	return s.made.season
 }
