@@ -91,8 +91,8 @@ func TestCheckoutIsShort(t *testing.T) {
 			}
 		}
 	}
-	// One read for the checkout, and one for the confirmation. The hold's bill came with its result.
-	want(map[string]int{"Reads/hold": 2, "Reads/order": 0, "Reads/quote": 0, "Reads/person": 0})
+	// The one read is that of the checkout. The hold's bill came with its result.
+	want(map[string]int{"Reads/hold": 1, "Reads/order": 0, "Reads/quote": 0, "Reads/person": 0})
 	close(sold)
 	webtest.Until(t, "the webhooks are answered", func() bool {
 		n := money.Counts()

@@ -21,6 +21,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+	"github.com/holdfast-db/holdfast/internal/process/requestid"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -135,6 +136,7 @@ func (d *domainFlags) redirectToHTTPS(
 	)
 	server := &http.Server{ReadTimeout: timeout, WriteTimeout: timeout, MaxHeaderBytes: 16 << 10,
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			r = requestid.Assign(w, r)
 			if host, _, err := net.SplitHostPort(r.Host); err == nil {
 				r.Host = host // autocert compares the name with its port
 			}
