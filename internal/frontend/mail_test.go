@@ -257,6 +257,13 @@ func TestSMTPPassword(t *testing.T) {
 		t.Errorf("a probe with the right password: %v; with a wrong one: %v", right, wrong)
 	}
 	t.Setenv(mail.PasswordEnv, "correct-horse")
+	local := outbox(t, server, func(c *mail.Config) {
+		c.Username = "shop"
+		c.TLS = "none"
+	})
+	if err := local.Deliver(t.Context(), sampleMessage()); err != nil {
+		t.Errorf("at a server on this machine, without TLS: %v", err)
+	}
 	env := outbox(t, server, func(c *mail.Config) { c.Username = "shop" })
 	if err := env.Deliver(t.Context(), sampleMessage()); err != nil {
 		t.Errorf("with the password in the environment: %v", err)

@@ -159,8 +159,12 @@ func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
 			Err:     err,
 		}
 	}
-	return append(options, gomail.WithSMTPAuth(gomail.SMTPAuthAutoDiscover), gomail.WithUsername(c.Username),
-		gomail.WithPassword(password.Reveal())), nil
+	auth := gomail.WithSMTPAuth(gomail.SMTPAuthAutoDiscover)
+	if c.TLS == "none" { // the server is on this machine, but the discovery would send no password without TLS
+		auth = gomail.WithOpportunisticSMTPAuth(gomail.SMTPAuthSCRAMSHA256, gomail.SMTPAuthSCRAMSHA1, gomail.SMTPAuthNTLM,
+			gomail.SMTPAuthCramMD5, gomail.SMTPAuthPlainNoEnc, gomail.SMTPAuthLoginNoEnc)
+	}
+	return append(options, auth, gomail.WithUsername(c.Username), gomail.WithPassword(password.Reveal())), nil
 }
 
 // Probe connects to the email server and signs in, but sends nothing.
