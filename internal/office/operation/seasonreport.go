@@ -167,12 +167,11 @@ func (c *Call) seasonFigures(r reportedSeason) (out organizer.SeasonReport, _ er
 	}, func() (err error) {
 		statements, err = c.statementsOf(r.games, query.StatementRequest{WithoutSeasons: true})
 		return err
-	}, func() (err error) {
-		// Each read walks all season tickets without a pause. Together they would take every core from the buyers.
-		for i := 0; i < len(r.games) && err == nil; i++ {
+	}, func() error {
+		return parallel.Each(len(r.games), func(i int) (err error) {
 			doors[i], err = conn.Ask(c, c.Client, r.games[i].EventRef, query.Attendance, query.None{})
-		}
-		return err
+			return err
+		})
 	})
 	if err != nil {
 		return out, err

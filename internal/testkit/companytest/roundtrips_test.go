@@ -146,7 +146,7 @@ var slowerPages = map[string]int{
 	"/dashboard/events/*/edit/file":  4, // the same: the event is read again with the owner's rights
 
 	// The order and its buyer, the events to search, the address's records in them, and what each record belongs to.
-	"/dashboard/events/*/orders/*/personal-data": soak.Pick(9, 10),
+	"/dashboard/events/*/orders/*/personal-data": soak.Pick(8, 9),
 
 	// Only the long form opens these pages of every event and order, and so meets their slowest cases.
 	"/dashboard/events/*/orders":               soak.Pick(3, 5), // with an exchanged order: then its purchase, and the other dates
