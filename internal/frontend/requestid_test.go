@@ -51,6 +51,9 @@ func TestEveryAnswerHasARequestID(t *testing.T) {
 	sold, err := organizer.Sell.Call(ctx, api, organizer.SellRequest{EventAction: organizer.EventAction{Event: "gala"},
 		Selection: organizer.Selection{Best: 2}, By: "cash"})
 	must(t, err)
+	for filters, want := range map[string]int{"status=paid&status=paid": 200, "status=paid&status=refunded": 400, "state_=paid": 400} {
+		webtest.NewBrowser(t).Do("GET", site.URL+"/api/v1/organizer/events/gala/orders?"+filters, nil, "Authorization", "Bearer "+key.Key).Want(want)
+	}
 	refund := organizer.RefundRequest{OrderAction: organizer.OrderAction{Event: "gala", Order: sold.Order}, Tickets: []string{"1"}}
 	_, err = organizer.Refund.Call(ctx, api, refund)
 	must(t, err)

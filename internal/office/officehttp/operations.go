@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -147,6 +148,9 @@ func readOperation(r *server.Request, row *organizer.Row, in reflect.Value) erro
 		case "header":
 			text = r.Header.Get(p.Name)
 		default:
+			if len(slices.Compact(query[p.Name])) > 1 { // all but the first would be ignored silently
+				return apierror.Invalid(p.Name, "give it only once")
+			}
 			text = query.Get(p.Name)
 			query.Del(p.Name)
 		}
