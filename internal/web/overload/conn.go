@@ -198,6 +198,9 @@ func (c *Conn) setState(_ net.Conn, state http.ConnState) {
 	defer l.mu.Unlock()
 	c.endIdle()
 	switch {
+	case state == http.StateNew && c.addressClass == Buyer:
+		l.serving.Add(1)
+		c.beginIdle(idleKnownSilent)
 	case state == http.StateNew:
 		l.serving.Add(1)
 		c.beginIdle(idleSilent)
@@ -259,7 +262,7 @@ func (c *Conn) release() {
 	c.isReleased = true
 	l.releasing++
 	l.released.Add(1)
-	if c.idleKind == idleSilent { // Shutdown would wait for it
+	if c.idleKind == idleSilent || c.idleKind == idleKnownSilent { // Shutdown would wait for it
 		l.wg.Go(func() { _ = c.Close() })
 		return
 	}

@@ -72,10 +72,11 @@ type Listener struct {
 type idleKind int
 
 const (
-	idleSilent   idleKind = iota // the client owes its part of the handshake, or the header of its first request
-	idleUnused                   // speaks HTTP/2, and has had no request
-	idleVisitor                  // of a class below Buyer
-	idlePriority                 // all others, and those of proxies
+	idleSilent      idleKind = iota // the client owes its part of the handshake, or the header of its first request
+	idleUnused                      // speaks HTTP/2, and has had no request
+	idleVisitor                     // of a class below Buyer
+	idlePriority                    // all others, and those of proxies
+	idleKnownSilent                 // as idleSilent, from an address that skips the queue
 	idleKindCount
 )
 
@@ -169,7 +170,8 @@ func (l *Listener) makeRoom() bool {
 //
 // A quarter of the connections is kept available at the expense of visitors whose connections have settled, and a
 // sixteenth at the expense of any that has had an answer. Browsers do not repeat the first request of a connection, so
-// a silent one, which may be a phone on a slow network, goes only if it has settled and room is urgent.
+// a silent one, which may be a phone on a slow network, goes only if it has settled and room is urgent. That of a buyer,
+// staff or a webhook stays until the listener is nearly full.
 func (l *Listener) nextToRelease() *Conn {
 	available := l.cfg.ConnsMax - int64(len(l.conns)) + l.releasing
 	if available > l.cfg.ConnsMax/4 {
@@ -184,10 +186,11 @@ func (l *Listener) nextToRelease() *Conn {
 		c := oldest.Value.(*Conn)
 		hasSettled := time.Since(c.idleSince) >= settleTime
 		mustGo := [idleKindCount]bool{
-			idleSilent:   hasSettled && isUrgent,
-			idleUnused:   hasSettled,
-			idleVisitor:  hasSettled || isUrgent,
-			idlePriority: isUrgent,
+			idleSilent:      hasSettled && isUrgent,
+			idleUnused:      hasSettled,
+			idleVisitor:     hasSettled || isUrgent,
+			idlePriority:    isUrgent,
+			idleKnownSilent: hasSettled && available <= l.cfg.ConnsMax/64,
 		}
 		if mustGo[kind] {
 			return c
@@ -261,7 +264,7 @@ func (l *Listener) add(c *Conn) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	notBusy := l.cfg.ConnsMax - int64(len(l.conns)) - 1
-	for kind := idleUnused; kind < idleKindCount; kind++ {
+	for kind := idleUnused; kind <= idlePriority; kind++ {
 		notBusy += int64(l.idle[kind].Len())
 	}
 	switch {

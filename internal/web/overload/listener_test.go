@@ -264,14 +264,41 @@ func TestSilentSocketsMakeRoom(t *testing.T) {
 	}
 }
 
+// A webhook from far away, or a buyer on a slow network, must not lose the handshake to a rush.
+func TestAKnownAddressKeepsASlowHandshake(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 64)
+	s.headerTimeout.Store(int64(time.Hour))
+	known := s.browser(addressOf(1), true)
+	known.get("/buyer")
+	known.client.CloseIdleConnections()
+	until(t, "the first connection has closed", func() bool { return s.Open() == 0 })
+	dial := func(n int) net.Conn {
+		conn, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: addressOf(n).AsSlice()}}).Dial("tcp", s.address)
+		must(t, err)
+		t.Cleanup(func() { _ = conn.Close() })
+		return conn
+	}
+	slow := dial(1)
+	for n := range 58 {
+		dial(100 + n)
+	}
+	until(t, "all are accepted", func() bool { return s.Open() == 59 })
+	time.Sleep(settleTime)
+	dial(200)
+	until(t, "a connection is released", func() bool { return s.Released() > 0 })
+	must(t, tls.Client(slow, &tls.Config{InsecureSkipVerify: true}).Handshake())
+}
+
 func TestWhenEachKindOfIdleConnectionMakesRoom(t *testing.T) {
 	const connsMax = 64
 	// The most available connections at which one is released, before and after it has settled. -1 means never.
 	for kind, want := range [idleKindCount][2]int{
-		idleSilent:   {-1, 4},
-		idleUnused:   {-1, 16},
-		idleVisitor:  {4, 16},
-		idlePriority: {4, 4},
+		idleSilent:      {-1, 4},
+		idleUnused:      {-1, 16},
+		idleVisitor:     {4, 16},
+		idlePriority:    {4, 4},
+		idleKnownSilent: {-1, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var got [2]int
