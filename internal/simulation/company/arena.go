@@ -90,7 +90,7 @@ tiers:
   - {name: Standing, price: 25, prices: {Child: 12}}
 ` + a.Sections()
 	a.Files = s.file.Files
-	b.Company.Arena = a
+	b.Arena = a
 	b.announce(s, -30, a.File)
 
 	// Each block is sold by itself, so that they sell at the same time and the seed still decides the seats.
