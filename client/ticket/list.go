@@ -157,7 +157,7 @@ func (l *List) Scan(code Ticket, door Door) holdfast.Verdict {
 	}
 	v := t.Verdict(code.TicketRef, at)
 	if v == holdfast.ScanReplaced && t.Status != holdfast.TicketValid { // no newer code would enter either
-		v = t.Verdict(t.Ref, holdfast.ScanSetting{AddOns: t.AddOn, Day: at.Day})
+		v = t.Refusal()
 	}
 	if v == holdfast.ScanNotIn { // the guest may have entered at another door
 		v = holdfast.ScanGoodbye

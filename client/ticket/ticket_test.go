@@ -249,6 +249,19 @@ func TestListKnowsDaysAndEntrances(t *testing.T) {
 	}
 }
 
+func TestListNamesTheRefusalOfAReplacedCodeThatLeavesOnAnotherDay(t *testing.T) {
+	friday := time.Date(2041, 7, 5, 20, 0, 0, 0, time.UTC)
+	old := holdfast.TicketRef{Event: 7, Order: 1, Number: 1, Check: 5, Version: 1}
+	list, err := ticket.NewList(organizer.DoorList{Event: 7, DayEnds: []time.Time{friday.Add(8 * time.Hour), friday.Add(32 * time.Hour)},
+		Tickets: []organizer.DoorTicket{{Ticket: old.String(), Check: 5, Version: 2, Days: []int{1}, Refusal: "cancelled"}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := list.Scan(ticket.Ticket{TicketRef: old}, ticket.Door{Out: true, At: friday}); got.String() != "cancelled" {
+		t.Errorf("got %s, want cancelled", got)
+	}
+}
+
 func TestLongestCodeIsWithinTheLimit(t *testing.T) {
 	want := ticketcode.Ticket(example)
 	want.Version = math.MaxUint32

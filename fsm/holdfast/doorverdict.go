@@ -104,6 +104,14 @@ type ScanSetting struct {
 	UnknownDoor bool
 }
 
+// Refusal returns the verdict for a ticket whose status is not valid, at a door that would otherwise admit it.
+func (t *DoorTicket) Refusal() Verdict {
+	if v, ok := statusVerdicts[t.Status]; ok {
+		return v
+	}
+	return ScanUnknown
+}
+
 // Verdict decides a scan of this ticket. code has the ticket's Order and Number. The caller checks that the event is the
 // right one and is not over. Shards and offline scanners share this rule.
 func (t *DoorTicket) Verdict(code TicketRef, at ScanSetting) Verdict {
@@ -127,10 +135,7 @@ func (t *DoorTicket) Verdict(code TicketRef, at ScanSetting) Verdict {
 	case at.Out && t.Inside:
 		return ScanGoodbye
 	case t.Status != TicketValid:
-		if v, ok := statusVerdicts[t.Status]; ok {
-			return v
-		}
-		return ScanUnknown
+		return t.Refusal()
 	case at.Out:
 		return ScanNotIn
 	case t.Inside:

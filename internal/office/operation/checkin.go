@@ -113,18 +113,12 @@ func scanTicket(c *Call, in *organizer.ScanRequest) (out organizer.Scan, err err
 func (c *Call) explainReplaced(scan *organizer.Scan) {
 	for guest, err := range c.finder().FindGuests(c, scan.Ticket) {
 		if err == nil && guest.Ticket.Status != holdfast.TicketValid {
-			refusal := refusalOf(guest.Ticket)
+			refusal := guest.Ticket.Refusal()
 			scan.Verdict = refusal.String()
 			scan.Message = VerdictTexts[refusal].Title
 		}
 		return
 	}
-}
-
-// refusalOf returns the verdict for a ticket that is not valid, at a door that would otherwise admit it.
-func refusalOf(t holdfast.DoorTicket) holdfast.Verdict {
-	t.Days = 0
-	return t.Verdict(t.Ref, holdfast.ScanSetting{AddOns: t.AddOn})
 }
 
 // nameOnTicket returns "" if the name cannot be read. The scan is recorded by then, so the door must get its verdict.

@@ -117,7 +117,7 @@ func newDoorTicket(e *view.Event, t holdfast.DoorTicket) organizer.DoorTicket {
 		out.Since = t.ScannedAt.Truncate(time.Minute).Unix()
 	}
 	if t.Status != holdfast.TicketValid {
-		out.Refusal = refusalOf(t).String()
+		out.Refusal = t.Refusal().String()
 	}
 	return out
 }

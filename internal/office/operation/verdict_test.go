@@ -51,7 +51,7 @@ func verdictCases() (cases []verdictCase) {
 				}
 				c.want = t.Verdict(code, at)
 				if c.want == holdfast.ScanReplaced && status != holdfast.TicketValid {
-					c.want = refusalOf(t)
+					c.want = t.Refusal()
 				}
 				if !code.IsManual() {
 					c.Code = map[string]any{"check": code.Check, "version": code.Version, "add_on": t.AddOn}
