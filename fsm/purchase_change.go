@@ -131,7 +131,7 @@ func (m *Machine) joinPurchase(order orderSlot, plan *changePlan) {
 	p := m.editPurchase(order)
 	m.state.changes.Append(&p.Changes, changeRecord{Tickets: plan.tickets, Order: order, Origin: plan.order, SeasonTicket: plan.seasonTicket,
 		StaffDiscountMinor: plan.staffDiscountMinor, GoodwillMinor: plan.goodwillMinor, WithoutFees: plan.discount.WithoutFees})
-	isFeeKept := plan.old.kept > 0 && plan.quote.TotalMinor == 0 // a free ticket, for which nothing was refunded
+	isFeeKept := plan.old.kept > 0 && plan.quote.TotalMinor == 0 // the new tickets are free, so the old order has the fee
 	if m.state.passesOrderFee(plan.order, &plan.old) && !isFeeKept {
 		p.FeeOrder = order
 	}

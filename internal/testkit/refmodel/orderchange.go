@@ -555,8 +555,8 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 		if p != nil {
 			h.event.setUnits(h.units, h, holdfast.Paying)
 		}
-		keepsAll := price.old > 0 && price.moves == 0
-		if old.feeOrder == from && len(old.openTickets()) == 0 && !keepsAll {
+		keepsFee := price.moves < price.old && price.bill.totals().Total() == 0
+		if old.feeOrder == from && len(old.openTickets()) == 0 && !keepsFee {
 			old.feeOrder = h
 		}
 		if price.difference() <= 0 {
