@@ -93,6 +93,7 @@ func (h *history) importStatement() {
 	if first := webtest.StaffCall(h.FullShop, organizer.ImportBankStatement, statement); first.Booked+first.Known != len(first.Items) {
 		h.T.Errorf("the statement gives %+v", first)
 	}
+	h.AwaitEmptyOutbox() // a new leader would have an email sent again, and that could arrive in the next step
 	h.Cluster.Shards.StepDown()
 	if again := webtest.StaffCall(h.FullShop, organizer.ImportBankStatement, statement); again.Known != len(again.Items) {
 		h.T.Errorf("the same statement again gives %+v", again)

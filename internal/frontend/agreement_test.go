@@ -705,7 +705,11 @@ func (h *history) compareReport(o *holdfast.Order) {
 	}
 	want := map[string]any{"state": o.Status.String(), "tickets": strconv.Itoa(tickets)}
 	if len(o.Payments) > 0 && o.SaleKind != holdfast.SoldByInvoice {
-		by := strings.Replace(o.Payments[len(o.Payments)-1].Method.String(), "online", "payment", 1)
+		paying := slices.DeleteFunc(slices.Clone(o.Payments), func(p holdfast.OrderPayment) bool { return !p.PaysForOrder() })
+		if len(paying) == 0 { // it has been reversed
+			paying = o.Payments
+		}
+		by := strings.Replace(paying[len(paying)-1].Method.String(), "online", "payment", 1)
 		if b.CreditMinor > 0 {
 			by += "; exchange"
 		}

@@ -146,7 +146,9 @@ func (m *serverModel) work() {
 		m.refusedMax = max(m.refusedMax, time.Second, m.pauseEnd().Sub(m.failingSince))
 		m.mayPaceUntil = m.pauseEnd().Add(16 * m.refusedMax)
 	case m.cause != nil: // a slow start
-		m.mayPaceUntil = m.pauseEnd().Add(m.pauseEnd().Sub(m.failingSince))
+		refused := m.pauseEnd().Sub(m.failingSince)
+		m.mayPaceUntil = m.pauseEnd().Add(refused)
+		m.refusedMax = max(m.refusedMax, refused/16) // so that another refusal does not shorten it
 	}
 	clear(m.refused)
 	m.failures = nil

@@ -265,6 +265,7 @@ func (m *fileModel) saveVenues() {
 
 // listOwnDate makes the times of a single event a date, as the table of dates shows them.
 func listOwnDate(file block) {
+	file["_is_show"] = file["dates"] != nil
 	if file["dates"] == nil && file["days"] == nil && file["starts"] != nil {
 		own := block{"name": file["name"]}
 		for _, key := range []string{"starts", "doors", "ends"} {
@@ -273,7 +274,6 @@ func listOwnDate(file block) {
 		}
 		setEntries(file, "dates", []block{own})
 	}
-	file["_is_show"] = len(entries(file, "dates")) > 1 || file["dates"] != nil && entries(file, "dates")[0]["name"] != file["name"]
 }
 
 // saveTimes gives a date the day and the times of its row. Its end moves with its start.

@@ -250,6 +250,19 @@ func StaffCall[In, Out any](s *FullShop, op organizer.Operation[In, Out], in In)
 // Settle waits until the workers have nothing to do, and returns the emails and webhooks since the last call.
 func (s *FullShop) Settle() (emails []SentEmail, hooks []organizer.WebhookMessage) {
 	s.T.Helper()
+	s.AwaitEmptyOutbox()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	emails = s.emails
+	hooks = s.hooks
+	s.emails = nil
+	s.hooks = nil
+	return emails, hooks
+}
+
+// AwaitEmptyOutbox waits until all effects that are due have been acknowledged.
+func (s *FullShop) AwaitEmptyOutbox() {
+	s.T.Helper()
 	Until(s.T, "the outbox is empty", func() bool {
 		for e, err := range conn.Of(s.Cluster.Client).Effects(s.T.Context(), s.Cluster.Event.Shard) {
 			if err != nil || !e.DeadLettered() && e.Reason != holdfast.NotificationBankTransferReminder { // which waits for days
@@ -258,13 +271,6 @@ func (s *FullShop) Settle() (emails []SentEmail, hooks []organizer.WebhookMessag
 		}
 		return true
 	})
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	emails = s.emails
-	hooks = s.hooks
-	s.emails = nil
-	s.hooks = nil
-	return emails, hooks
 }
 
 // Order reads an order from its shard.
