@@ -91,7 +91,7 @@ func (a *Archive) wait(r *query.AuditRecord) {
 }
 
 func newFile(records []*query.AuditRecord) *File {
-	content := bytes.NewBufferString(fileHead)
+	content := bytes.NewBuffer(append(make([]byte, 0, FileBytes+FileBytes/8), fileHead...)) // growing it costs more than filling it
 	c := wire.NewWriter(content)
 	wire.Records(c, 1, records, recordFields, nil)
 	_, _ = c.Finish() // a buffer does not fail
