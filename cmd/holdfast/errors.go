@@ -37,7 +37,7 @@ func exitCodesTopic() *cobra.Command {
     1  another error; see the message
     2  wrong flag, argument or field of a file; nothing was changed
     3  the command worked, but found a problem, or "event plan" found changes
-    4  there is no such event, hold, order, payment, effect or node
+    4  there is no such event, hold, order, payment, effect, webhook or node
     5  refused: sold out, held by another buyer, expired, or in the wrong state; nothing was changed
     6  unavailable: no leader, no quorum or overload; or the outcome is unknown, and the message has the id to repeat with
     7  denied: the hold or seat is not for this buyer
