@@ -146,7 +146,7 @@ func (s *Service) myDateView(p *server.PageRequest, date myDate) (page.MyDate, e
 		own.Tickets = slices.DeleteFunc(own.Tickets, func(t page.Ticket) bool { return t.IsTransferred })
 		shown.Tickets = append(shown.Tickets, own.Tickets...)
 		shown.CodesAtMs = max(shown.CodesAtMs, own.CodesAtMs)
-		shown.Orders = append(shown.Orders, myOrderView(p, link, own.Tickets, holder))
+		shown.Orders = append(shown.Orders, s.myOrderView(p, link, own.Tickets, holder))
 	}
 	sortTickets(shown.Tickets)
 	if date.IsSeason && len(shown.Tickets) > 0 {
@@ -159,7 +159,7 @@ func (s *Service) myDateView(p *server.PageRequest, date myDate) (page.MyDate, e
 }
 
 // myOrderView returns the links of an order, or of a ticket that the customer holds in someone else's.
-func myOrderView(p *server.PageRequest, link ticketLink, tickets []page.Ticket, holder person.Person) page.MyOrder {
+func (s *Service) myOrderView(p *server.PageRequest, link ticketLink, tickets []page.Ticket, holder person.Person) page.MyOrder {
 	l := p.Locale
 	order := page.MyOrder{Link: page.Link{Text: l.Text("Ticket sent to you"), URL: link.path("")}}
 	if slices.ContainsFunc(tickets, func(t page.Ticket) bool { return t.Code != "" }) {
@@ -173,7 +173,7 @@ func myOrderView(p *server.PageRequest, link ticketLink, tickets []page.Ticket, 
 	}
 	order.Text = l.Text("Order {code}", "code", link.order.PurchaseCode().String())
 	for _, entry := range link.order.Entries {
-		if entry.Receipt != "" {
+		if entry.Receipt != "" && s.mayPrintReceipts(&link.order) {
 			text := receipt.Heading(entry.Kind, entry.Receipt, person.IsInvoice(link.order.SaleKind, holder), l)
 			order.Files = append(order.Files, page.Link{Text: text, URL: link.receiptPath(entry.Receipt)})
 		}

@@ -18,7 +18,8 @@ import (
 
 // This file gives buyers their receipts and credit notes. A friend who holds a ticket does not get them.
 
-// receiptLinks returns a link for each document. Those of a locked order ask for the proof of being the buyer.
+// receiptLinks returns a link for each document. Those of a locked order ask for the proof of being the buyer, and those that
+// this frontend cannot print have no URL.
 func (p *purchasePage) receiptLinks() (links []page.Link) {
 	entries := p.purchase.Receipts()
 	addressee := p.buyer
@@ -29,6 +30,8 @@ func (p *purchasePage) receiptLinks() (links []page.Link) {
 		part := &p.parts[entry.OrderIndex]
 		text := receipt.Heading(entry.Kind, entry.Receipt, person.IsInvoice(part.order.SaleKind, addressee), p.request.Locale)
 		switch {
+		case !p.mayPrintReceipts(&part.order):
+			links = append(links, page.Link{Text: text})
 		case !part.isLocked:
 			links = append(links, page.Link{Text: text, URL: part.receiptPath(entry.Receipt)})
 		case p.canEmailTickets():
@@ -36,6 +39,11 @@ func (p *purchasePage) receiptLinks() (links []page.Link) {
 		}
 	}
 	return links
+}
+
+// mayPrintReceipts is false if the order alone shows that addresseeOf would refuse.
+func (s *Service) mayPrintReceipts(o *holdfast.Order) bool {
+	return !s.isEdge() || !person.IsInvoice(o.SaleKind, person.Person{})
 }
 
 func (l ticketLink) receiptPath(number string) string {

@@ -44,12 +44,13 @@ func (s *Service) gamesPage(r *server.Request, t heldTicket) error {
 	v := page.GamesView{Frame: p.Frame, Event: present.EventHead(p), Seat: present.Seat(p, t.Ticket), Tickets: t.link.path(""),
 		AwaitsPayment: t.link.order.InvoiceOpen || t.link.order.State == holdfast.OrderCapturing}
 	now := s.cfg.Now()
+	mayChange := s.mayProveBuyer(r, t.link)
 	for _, g := range games {
 		head := present.EventHeadOf(p, g.date.Spec())
 		shown := page.Game{ID: g.Event.String(), Title: head.Title, When: head.When, State: p.Locale.Text(gameStateTexts[g.State]),
 			IsValid: g.State == holdfast.GameCovered || g.State.HasOwnTicket(), OwnTicket: s.ownTicketPath(t, &g)}
 		add := func(isOffered bool, text, anchor string) {
-			if isOffered {
+			if isOffered && mayChange {
 				shown.Actions = append(shown.Actions, page.Link{Text: text, URL: t.link.gamesPath(t.Number, "/"+shown.ID) + anchor})
 			}
 		}
