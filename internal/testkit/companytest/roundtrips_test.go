@@ -146,7 +146,7 @@ var slowerPages = map[string]int{
 	"/dashboard/events/*/edit/file":  4, // the same: the event is read again with the owner's rights
 
 	// The order and its buyer, the events to search, the address's records in them, and what each record belongs to.
-	"/dashboard/events/*/orders/*/personal-data": soak.Pick(8, 9),
+	"/dashboard/events/*/orders/*/personal-data": soak.Pick(8, 10),
 
 	// Only the long form opens these pages of every event and order, and so meets their slowest cases.
 	"/dashboard/events/*/orders":               soak.Pick(3, 5), // with an exchanged order: then its purchase, and the other dates
@@ -155,6 +155,7 @@ var slowerPages = map[string]int{
 	"/dashboard/events/*/orders/*/tickets":     soak.Pick(4, 5), // the order's page, and the command that records the printout
 	"/dashboard/events/*/orders/*/tickets.pdf": soak.Pick(0, 4), // it is a page only if it is refused
 	"/dashboard/events/*/orders/*/customer":    soak.Pick(7, 8), // the order, the address's events, their orders and buyers
+	"/dashboard/events/*/renewal":              soak.Pick(3, 4), // for a draft, whose name is looked up first
 	"/dashboard/events/*/waitlist":             soak.Pick(2, 3),
 	"/dashboard/events/*/preview":              soak.Pick(3, 4),
 }

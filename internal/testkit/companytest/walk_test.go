@@ -73,7 +73,9 @@ func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 		if role == holdfast.RoleSupport {
 			w.start(customerPages...)
 		}
-		w.start(w.expand("GET "+dashboard.Path+"/events/{event}/reports", w.ofTheatre)...)
+		w.start(w.expand("GET "+dashboard.Path+"/events/{event}/reports", func(e *company.Event) bool {
+			return w.ofTheatre(e) && (e != s.Draft || role != holdfast.RoleCheckIn) // door staff see no drafts
+		})...)
 		walkers = append(walkers, w)
 	}
 
@@ -280,7 +282,7 @@ func (w *walker) kindOf(a *action) string {
 		return route
 	}
 	kind := fmt.Sprint(a.method, path, slices.Sorted(maps.Keys(a.to.Query())), a.fields != nil,
-		digits.ReplaceAllString(a.button, "0"))
+		digits.ReplaceAllString(a.button, "0"), strings.HasPrefix(a.text, "Invoice"))
 	if e == nil {
 		return kind
 	}
