@@ -22,7 +22,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-db/holdfast/client/admin"
-	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/simulation/localcluster"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
@@ -357,11 +356,6 @@ func (d *alertDrill) machineFaults() {
 }
 
 func (d *alertDrill) paymentFaults() {
-	d.expect("PaymentsDiffer", func() {
-		payments := d.bank.Payments()
-		paid := slices.IndexFunc(payments, func(e sandbox.PaymentSummary) bool { return e.CapturedMinor > 0 })
-		must(d, d.bank.Act(payment.Ref(payments[paid].Payment), sandbox.ActRefund, sandbox.ActArguments{}))
-	})
 	d.expect("ProviderFails", func() {
 		must(d, d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"}))
 		d.await("a capture is pending", func() bool {
@@ -371,6 +365,8 @@ func (d *alertDrill) paymentFaults() {
 		must(d, d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable}))
 	})
 	d.expect("EffectsDeadLettered", func() { deadLetterCapture(d, d.connect(), 1) })
+	// Reconciliation works again, and cannot repair the dead letter.
+	d.expect("PaymentsDiffer", func() { must(d, d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"})) })
 	// Simulate a restore from backup by starting a new restore epoch, which suspends sales.
 	d.expect("SalesSuspended", func() {
 		must(d, admin.Of(d.connect()).SetRestoreEpoch(d.Context(), 1, 7, false))
