@@ -218,7 +218,7 @@ func (d *driver) applyEntry(t *dice, stepMicros uint32, next func() command.Comm
 			d.shards[0].model.onlyFollows = true
 			d.shards[1].model.onlyFollows = true
 		}
-		if !m.onlyFollows && outsideRefusal(c) == 0 {
+		if !m.onlyFollows && m.outsideRefusal(c) == 0 {
 			want = append(want, d.decide(t, c))
 		}
 		if d.endsEntry(t.aside(), c) {
@@ -260,7 +260,7 @@ func (d *driver) applyEntry(t *dice, stepMicros uint32, next func() command.Comm
 // endsEntry reports whether the model needs to hear from the machine after a command, or has work for the entry's end.
 func (d *driver) endsEntry(t *dice, c command.Command) bool {
 	switch m := d.model; {
-	case bringsEvents(c), outsideRefusal(c) != 0:
+	case bringsEvents(c), m.outsideRefusal(c) != 0:
 		return true
 	case m.onlyFollows: // the next command is drawn without knowing this one's result
 		return often(t, "end the entry", 4, 5)
@@ -296,6 +296,8 @@ func (d *driver) noteResult(c command.Command, r command.Result) {
 	}
 	d.seen[command.KindOfCommand(c).String()] = true
 	switch c := c.(type) {
+	case *command.PutImport:
+		d.model.hadImportDraft = true
 	case *command.PutEvent:
 		d.written[c.Event] = append(d.written[c.Event], c.Spec)
 	case *command.EnterBallot:

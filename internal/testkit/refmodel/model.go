@@ -38,6 +38,7 @@ type model struct {
 	limits         *holdfast.ShardLimits
 	noAlternatives bool // refusals suggest no other seats, which saves time
 	onlyFollows    bool // see leavesScope
+	hadImportDraft bool // which keeps its show on the shard; the model does not know for how long
 
 	index  uint64         // index of the current log entry
 	clock  holdfast.Clock // the hold clock, by which holds expire
@@ -298,7 +299,7 @@ func (m *model) decideAfter(c command.Command, answer command.Result) command.Re
 		}
 		return answer
 	}
-	if answer.Outcome == outsideRefusal(c) {
+	if answer.Outcome == m.outsideRefusal(c) {
 		m.refusal = answer.Outcome
 	}
 	r := m.decide(c)

@@ -86,8 +86,12 @@ const unpredicted holdfast.Outcome = 0
 
 // outsideRefusal returns a refusal that a command can get for reasons which the model does not know, or 0. The model
 // takes that refusal from the machine.
-func outsideRefusal(c command.Command) holdfast.Outcome {
-	switch c.(type) {
+func (m *model) outsideRefusal(c command.Command) holdfast.Outcome {
+	switch c := c.(type) {
+	case *command.MigrateEvent:
+		if m.hadImportDraft && c.Step == command.MigrationExport {
+			return holdfast.EventNotMigratable
+		}
 	case *command.PutEvent, *command.PutShow, *command.ChangeVenue:
 		return holdfast.ConfirmationRequired
 	case *command.ErasePerson:
