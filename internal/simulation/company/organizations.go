@@ -139,7 +139,6 @@ func (b *builder) found(ctx context.Context, o *Organization) error {
 		*quota.Of(&record.Quotas) = quota.Default * int64(1+b.Size.Events*b.Orders/10_000)
 	}
 	record.Quotas.CommandsRate = 10_000_000 // a year's commands come within minutes
-	record.Quotas.Users *= 10               // tests go on as a new colleague before they reach a person's rate limit
 	if err := admin.Of(b.Operator).PutOrganization(ctx, record); err != nil {
 		return err
 	}

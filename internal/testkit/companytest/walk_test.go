@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -32,6 +33,7 @@ import (
 func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 	t.Parallel()
 	s := New(t, Small)
+	s.makeRoomForColleagues()
 	site := s.Serve()
 	edge := site.Edge()
 	withoutEmail := s.Serve(func(cfg *frontend.Config) { cfg.Email = nil })
@@ -158,6 +160,15 @@ func newWalker(t *testing.T, f *Frontend, name string) *walker {
 		w.routes.Handle(pattern, http.NotFoundHandler())
 	}
 	return w
+}
+
+// makeRoomForColleagues raises the theatre's quota of users, because the long form signs in hundreds.
+func (s *Site) makeRoomForColleagues() {
+	found, err := admin.Of(s.Operator).Organizations(s.tb.Context(), company.Theatre)
+	s.must(err)
+	theatre := found[0].Organization
+	theatre.Quotas.Users *= 10
+	s.must(admin.Of(s.Operator).PutOrganization(s.tb.Context(), theatre))
 }
 
 // signIn continues as a new colleague in the same role, whose rate limit is unused.
