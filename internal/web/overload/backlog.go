@@ -49,6 +49,9 @@ const (
 // parkFrom is the length of a lane of handshakes, for each core, from which further connections are parked.
 const parkFrom = 32
 
+// parkedMax is the longest that a connection stays parked. The rest of handshakeWaitMax is for the lane of handshakes.
+const parkedMax = handshakeWaitMax - 2*time.Second
+
 // passesPerRound is how much work may start at once before a round begins. A round costs four system calls, which is
 // a twentieth of a request.
 const passesPerRound = 4
@@ -125,17 +128,19 @@ func (b *backlog) wait(ctx context.Context, l lane, timeout time.Duration) bool 
 }
 
 // park queues a new connection if many handshakes of its class wait already, and reports whether it did. When its place
-// in that lane is near, serve is called in a new goroutine.
+// in that lane is near, or it has been parked for parkedMax, unpark is called in a new goroutine.
 //
 // A handshake that waits has a goroutine and the parsed ClientHello, about 30 kB. A parked connection has only its socket.
-func (b *backlog) park(class Class, serve func()) bool {
+func (b *backlog) park(class Class, unpark func(parkedFor time.Duration)) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	parked := &b.lanes[parkingLanes[class]]
 	if !b.inRound || parked.Len() == 0 && b.hasRoom(class) {
 		return false
 	}
-	parked.PushBack(&queued{since: time.Now(), release: func() { go serve() }})
+	q := &queued{since: time.Now()}
+	q.release = func() { go unpark(time.Since(q.since)) }
+	parked.PushBack(q)
 	return true
 }
 
@@ -182,6 +187,10 @@ func (b *backlog) nextRound() bool {
 		}
 	}
 	for class, l := range parkingLanes {
+		// Late connections take no quota. Otherwise a fast crowd would use it up with them, and none would be in time.
+		for b.lanes[l].Len() > 0 && now.Sub(b.lanes[l].Front().Value.(*queued).since) >= parkedMax {
+			b.release(l, 1)
+		}
 		if b.lanes[l].Len() > 0 && b.hasRoom(Class(class)) {
 			b.release(l, cores*parkingQuota)
 			b.inRound = true

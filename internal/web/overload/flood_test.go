@@ -121,15 +121,27 @@ func TestConnectionsBehindALongQueueAreParked(t *testing.T) {
 	})
 }
 
-func TestAConnectionThatWasParkedTooLongIsClosed(t *testing.T) {
-	s := newSite(t, 10)
-	near, far := net.Pipe()
-	c := &Conn{Conn: near, listener: s.Listener, parkedFor: handshakeWaitMax}
-	s.serving.Add(1)
-	s.handOver(c)
-	if _, err := far.Read(make([]byte, 1)); err == nil || s.Refused() != 1 {
-		t.Errorf("a read returns %v, and %d are refused; want the end of the connection, and 1", err, s.Refused())
-	}
+// If they left at the pace of the others, a fast crowd would make every connection too old, and none would be served.
+func TestConnectionsThatWereParkedTooLongAreClosedAtOnce(t *testing.T) {
+	const late = 10 * parkingQuota
+	withFlood(t, 1000, func(f *flood) {
+		var answers []<-chan int
+		for n := range parkFrom + late + 1 {
+			answers = append(answers, f.enqueue(100+n))
+		}
+		b := &f.gate.backlog
+		b.mu.Lock()
+		for parked := b.lanes[parkedArrivals].Front(); parked.Next() != nil; parked = parked.Next() {
+			parked.Value.(*queued).since = time.Now().Add(-parkedMax)
+		}
+		b.mu.Unlock()
+
+		f.probe <- struct{}{}
+		until(t, "one round has refused all late connections", func() bool { return f.Refused() == late })
+		within(t, "status of a late visitor", int64(<-answers[parkFrom]), 0, 0)
+		until(t, "the last one waits for its handshake", func() bool { return f.lengthOf(arrivalHandshakes) == parkFrom })
+		within(t, "parked", f.lengthOf(parkedArrivals), 0, 0)
+	})
 }
 
 func TestClosingEndsParkedConnections(t *testing.T) {

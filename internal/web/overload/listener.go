@@ -222,10 +222,9 @@ func (l *Listener) serve(raw net.Conn) {
 		c.server.SetKeepAlivesEnabled(false)
 		c.server.IdleTimeout = c.server.ReadHeaderTimeout
 	}
-	acceptedAt := time.Now()
 	l.serving.Add(1)
-	unpark := func() {
-		c.parkedFor = time.Since(acceptedAt)
+	unpark := func(parkedFor time.Duration) {
+		c.parkedFor = parkedFor
 		l.handOver(c)
 	}
 	if !isQueued || !l.cfg.Gate.backlog.park(c.addressClass, unpark) {
@@ -244,7 +243,7 @@ func (l *Listener) isQueueFull(class Class) bool {
 // handOver gives a connection to its server.
 func (l *Listener) handOver(c *Conn) {
 	defer l.serving.Done()
-	if c.parkedFor >= handshakeWaitMax {
+	if c.parkedFor >= parkedMax {
 		l.refused.Add(1)
 		_ = c.Close()
 		return
