@@ -43,8 +43,9 @@ type JoinBatcher struct {
 	recent       recentEntries                      // answers a repeated join with the same queue entry
 	stats        JoinStats
 
-	lastBatchAt time.Time     // when the last batch was sent; accessed only by the run goroutine
-	batchCount  atomic.Uint32 // how many batches the queue has received from all frontends
+	lastBatchAt  time.Time     // when the last batch was sent; accessed only by the run goroutine
+	quickBatches int           // how many in a row came within spikeInterval/2 of the one before; the same
+	batchCount   atomic.Uint32 // how many batches the queue has received from all frontends
 }
 
 // JoinStats counts the joins that this frontend has handled for one queue.
@@ -84,6 +85,9 @@ const (
 	// spikeInterval is the pause before the next batch if the last batch had more than one join, a sign of a traffic
 	// spike. The resulting larger batches save CPU time: a commit costs about as much as ten join requests.
 	spikeInterval = 100 * time.Millisecond
+	// quickBatchesMax single joins in quick succession are a spike too, on a shard that commits faster than they come. It is
+	// not lower, because one caller who joins again and again gains nothing from the pause.
+	quickBatchesMax = 32
 )
 
 // NewJoinBatcher returns the join batcher of an event. Its goroutines are tracked by wg and stop when ctx ends.
@@ -223,6 +227,9 @@ func (j *JoinBatcher) run() {
 		if wait := max(batchInterval(j.batchCount.Load()), spikePause) - time.Since(j.lastBatchAt); wait > 0 {
 			timing.Sleep(j.ctx, wait) // ends early on shutdown; the commit below then fails, which answers the visitors
 		}
+		if time.Since(j.lastBatchAt) > spikeInterval/2 {
+			j.quickBatches = 0
+		}
 		j.lastBatchAt = time.Now()
 		j.mu.Lock()
 		size := len(j.backlog)
@@ -240,7 +247,8 @@ func (j *JoinBatcher) run() {
 		j.backlog = append(j.backlog[:0], j.backlog[size:]...)
 		j.mu.Unlock()
 		spikePause = 0
-		if size > 1 && size < sizeLimit {
+		j.quickBatches++
+		if size < sizeLimit && (size > 1 || j.quickBatches >= quickBatchesMax) {
 			spikePause = spikeInterval
 		}
 		j.commit(batch)

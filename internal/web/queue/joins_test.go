@@ -351,3 +351,28 @@ func TestAnswersOfABatchAreSpreadOut(t *testing.T) {
 		}
 	})
 }
+
+// Each join is committed before the next arrives, so no batch of two shows the spike.
+func TestASteadyStreamOfJoinsIsBatched(t *testing.T) {
+	const joins = 250
+	for gap, want := range map[time.Duration][2]int{10 * time.Millisecond: {25, 60}, 200 * time.Millisecond: {joins, joins}} {
+		synctest.Test(t, func(t *testing.T) {
+			shard := &fakeShard{}
+			j := newTestJoins(t, shard)
+			var visitors sync.WaitGroup
+			for n := range joins {
+				visitors.Go(func() {
+					began := time.Now()
+					if _, err := j.Join(t.Context(), Joiner{Key: key(n)}, false); err != nil || time.Since(began) > 2*spikeInterval {
+						t.Errorf("a join every %v: one returns %v after %v", gap, err, time.Since(began))
+					}
+				})
+				time.Sleep(gap)
+			}
+			visitors.Wait()
+			if got := len(shard.sizes); got < want[0] || got > want[1] {
+				t.Errorf("a join every %v: got %d commands, want %d to %d", gap, got, want[0], want[1])
+			}
+		})
+	}
+}
