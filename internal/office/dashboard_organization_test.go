@@ -279,7 +279,8 @@ func TestOwnersManageWebhooksAndSendAgain(t *testing.T) {
 	shown := owner.get(hook).want(200, "order.paid", "Your server answered 502")
 	owner.get(shown.find(`href="(/dashboard/events/[^"]+)"`)).want(200, "Großmann")
 	delivery := shown.find(`name="delivery" value="(\w+)"`)
-	eve.post(hook, "action", "resend", "delivery", delivery).want(404)
+	eve.post(hook, "action", "resend", "delivery", delivery).want(404, "no such webhook")
+	owner.post(hook, "action", "resend", "delivery", "msg_other").want(422, "no such delivery")
 	eve.post(hook, "action", "delete").want(422).lacks(receiver.URL)
 	owner.post(hook, "action", "resend", "delivery", delivery).want(200, "Your server answered 200",
 		"2 tries", "Delivered")

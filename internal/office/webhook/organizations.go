@@ -137,24 +137,26 @@ func (w *Webhooks) sendToStored(ctx context.Context, e organization.Endpoint, id
 // an error.
 func (w *Webhooks) Resend(ctx context.Context, name, webhook, message string) (none organization.Delivery, _ error) {
 	all, err := conn.AskDirectory(ctx, w.cfg.Client, query.Webhooks, query.WebhooksRequest{Organization: name, Deliveries: true})
-	for _, e := range all {
-		at := slices.IndexFunc(e.Deliveries, func(d organization.Delivery) bool { return d.Message == message })
-		if e.Webhook.ID != webhook || at < 0 {
-			continue
-		}
-		old := e.Deliveries[at]
-		n := ordersummary.Notification{Event: holdfast.EventRef{ID: old.Event}, Order: old.Order, Reason: old.Topic,
-			Tickets: old.Tickets, Amount: holdfast.Money{AmountMinor: old.RefundMinor}, Refund: old.Refund}
-		s, err := w.cfg.Orders.Summary(ctx, n.Event, n.Order)
-		if err != nil {
-			return none, err
-		}
-		d, err := w.deliver(ctx, e, message, n, s)
-		d.Tries = old.Tries + 1
-		if d.Message == "" {
-			return none, err
-		}
-		return d, nil
+	own := slices.IndexFunc(all, func(e organization.Endpoint) bool { return e.Webhook.ID == webhook })
+	if own < 0 {
+		return none, cmp.Or(err, apierror.NotFound("webhook"))
 	}
-	return none, cmp.Or(err, apierror.NotFound("delivery"))
+	e := all[own]
+	at := slices.IndexFunc(e.Deliveries, func(d organization.Delivery) bool { return d.Message == message })
+	if at < 0 {
+		return none, apierror.NotFound("delivery")
+	}
+	old := e.Deliveries[at]
+	n := ordersummary.Notification{Event: holdfast.EventRef{ID: old.Event}, Order: old.Order, Reason: old.Topic,
+		Tickets: old.Tickets, Amount: holdfast.Money{AmountMinor: old.RefundMinor}, Refund: old.Refund}
+	s, err := w.cfg.Orders.Summary(ctx, n.Event, n.Order)
+	if err != nil {
+		return none, err
+	}
+	d, err := w.deliver(ctx, e, message, n, s)
+	d.Tries = old.Tries + 1
+	if d.Message == "" {
+		return none, err
+	}
+	return d, nil
 }
