@@ -30,12 +30,13 @@ func (p *purchasePage) receiptLinks() (links []page.Link) {
 		part := &p.parts[entry.OrderIndex]
 		text := receipt.Heading(entry.Kind, entry.Receipt, person.IsInvoice(part.order.SaleKind, addressee), p.request.Locale)
 		switch {
-		case !p.mayPrintReceipts(&part.order):
-			links = append(links, page.Link{Text: text})
-		case !part.isLocked:
-			links = append(links, page.Link{Text: text, URL: part.receiptPath(entry.Receipt)})
-		case p.canEmailTickets():
+		case part.isLocked && p.canEmailTickets():
 			links = append(links, page.Link{Text: text, URL: p.link.verifyPath(0)})
+		case part.isLocked:
+		case p.mayPrintReceipts(&part.order):
+			links = append(links, page.Link{Text: text, URL: part.receiptPath(entry.Receipt)})
+		default:
+			links = append(links, page.Link{Text: text})
 		}
 	}
 	return links
