@@ -146,6 +146,22 @@ func TestAnExchangeAfterGoodwillIsFreeAtTheSamePriceWithAnyTax(t *testing.T) {
 	}
 }
 
+func TestAnOrderThatKeepsMoneyForAFreeTicketKeepsTheFee(t *testing.T) {
+	s := newChangeScene(newDice(t, 0))
+	for event := range holdfast.EventID(2) {
+		s.edit(event+1, func(spec *eventspec.Spec) { spec.PaymentRules.FeePerOrderMinor = 120 })
+	}
+	order := s.do(holdfast.OK, 1, &command.Hold{Buyer: holdfast.BuyerID{1}, Selections: placesOf(passSection, 1)})
+	s.begin(holdfast.OK, order, 2620, holdfast.Traits{})
+	s.charge(holdfast.OK, order, 2620, holdfast.Traits{})
+	s.refundAmount(order, 1050)
+	// The cheaper ticket should cost 0.70, but with the fee no discount gives that. So it is free, and the old order keeps 0.70.
+	free := s.exchange(order, daySection, command.ChangeOrder{DifferenceMinor: -1500})
+	must(s.t, "the free ticket", s.order(free).Amount.AmountMinor, 0)
+	last := s.exchange(free, passSection, command.ChangeOrder{DifferenceMinor: 1500})
+	must(s.t, "the last ticket, without a second fee", s.order(last).Amount.AmountMinor, 1500)
+}
+
 func TestARefundAfterAWaivedDowngradeReturnsAllThatWasPaid(t *testing.T) {
 	for name, end := range map[string]func(*changeScene, holdfast.HoldID){
 		"refunded": func(s *changeScene, id holdfast.HoldID) { s.refund(id, 1) },

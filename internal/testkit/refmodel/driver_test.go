@@ -297,7 +297,7 @@ func (d *driver) noteResult(c command.Command, r command.Result) {
 	d.seen[command.KindOfCommand(c).String()] = true
 	switch c := c.(type) {
 	case *command.PutImport:
-		d.model.hadImportDraft = true
+		d.model.events[c.Event].hadImportDraft = true
 	case *command.PutEvent:
 		d.written[c.Event] = append(d.written[c.Event], c.Spec)
 	case *command.EnterBallot:

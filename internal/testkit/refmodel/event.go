@@ -11,7 +11,8 @@ import (
 // This file implements the reference model's events and seats, and the commands with which an organizer changes them.
 
 type modelEvent struct {
-	paymentLinks []*modelPaymentLink // with the bank transfers, oldest first
+	paymentLinks   []*modelPaymentLink // with the bank transfers, oldest first
+	hadImportDraft bool                // which keeps its show on the shard; the model does not know for how long
 
 	id           holdfast.EventID
 	overrides    *eventspec.Date // nil unless it follows record

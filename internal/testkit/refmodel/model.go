@@ -38,7 +38,6 @@ type model struct {
 	limits         *holdfast.ShardLimits
 	noAlternatives bool // refusals suggest no other seats, which saves time
 	onlyFollows    bool // see leavesScope
-	hadImportDraft bool // which keeps its show on the shard; the model does not know for how long
 
 	index  uint64         // index of the current log entry
 	clock  holdfast.Clock // the hold clock, by which holds expire

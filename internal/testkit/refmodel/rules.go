@@ -1,6 +1,8 @@
 package refmodel
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -89,7 +91,8 @@ const unpredicted holdfast.Outcome = 0
 func (m *model) outsideRefusal(c command.Command) holdfast.Outcome {
 	switch c := c.(type) {
 	case *command.MigrateEvent:
-		if m.hadImportDraft && c.Step == command.MigrationExport {
+		hadDraft := func(date *modelEvent) bool { return date.hadImportDraft }
+		if e := m.events[c.Event]; e != nil && c.Step == command.MigrationExport && slices.ContainsFunc(m.datesOf(e), hadDraft) {
 			return holdfast.EventNotMigratable
 		}
 	case *command.PutEvent, *command.PutShow, *command.ChangeVenue:
