@@ -55,3 +55,6 @@ func (m *MasterKeys) Missing(ids []uint32) (missing []string) {
 	}
 	return missing
 }
+
+// CurrentID returns the id with which a data key begins if it is wrapped now.
+func (m *MasterKeys) CurrentID() [4]byte { return m.current().encryptionKey().id }

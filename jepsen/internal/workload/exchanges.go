@@ -69,7 +69,7 @@ type exchangeLoad struct {
 func (load *exchangeLoad) specOfDate(e *Env, date int) eventspec.Spec {
 	windowMs := uint32(payWindow.Milliseconds())
 	spec := eventspec.Spec{
-		Organization: exchangeOrganization,
+		Organization: load.show,
 		Seller:       eventspec.Seller{Name: "Hall Ltd", PayTo: "IBAN " + testbank.IBAN},
 		HoldRules:    eventspec.HoldRules{HoldTTLMs: uint32(holdTTL.Milliseconds()), PayWindowMs: windowMs, SkipCoolDown: true},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: e.Shop.Account, PayAgainMs: windowMs,

@@ -20,15 +20,14 @@ import (
 // statements. Each chain imports them, and creates SEPA files, whenever it likes. Faults may interrupt any of these calls, so a
 // chain ignores their errors: what the account has must be in the books in the end.
 
-const (
-	exchangeOrganization = "exchanges"
-	entriesPerStatement  = 12 // so that statements overlap
-)
+const entriesPerStatement = 12 // so that statements overlap
 
+// openOffice founds an organization with the name of the show. Rounds overlap, and each has a bank account of its own, which
+// must not be offered another round's SEPA file.
 func (load *exchangeLoad) openOffice(ctx context.Context, e *Env) error {
 	vault := person.NewVault(e.Shop.MasterKeys, person.StoreOf(e.Client))
-	load.office = operation.New(operation.Config{DataClient: e.Client, Vault: vault, NoRateLimit: true}).AsOperator(exchangeOrganization)
-	return admin.Of(e.Client).PutOrganization(ctx, holdfast.Organization{Name: exchangeOrganization, PaymentAccounts: []string{e.Shop.Account}})
+	load.office = operation.New(operation.Config{DataClient: e.Client, Vault: vault, NoRateLimit: true}).AsOperator(load.show)
+	return admin.Of(e.Client).PutOrganization(ctx, holdfast.Organization{Name: load.show, PaymentAccounts: []string{e.Shop.Account}})
 }
 
 func (c *chain) sellByInvoice() {

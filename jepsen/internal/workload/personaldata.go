@@ -126,6 +126,10 @@ func (load *personalDataLoad) addPerson(lc *loadClient) {
 	for i := range p.key.Wrapped {
 		p.key.Wrapped[i] = byte(lc.random.Uint32())
 	}
+	if load.Shop != nil { // a frontend does not start if a key names a master key that it lacks
+		id := load.Shop.MasterKeys.CurrentID()
+		copy(p.key.Wrapped[:], id[:])
+	}
 	load.mu.Lock()
 	load.persons = append(load.persons, p)
 	load.mu.Unlock()
@@ -159,8 +163,8 @@ func (load *personalDataLoad) record(
 	load.records = append(load.records, op)
 }
 
-// keyPrefix returns the first eight bytes of an encrypted key in hex. The test history uses them to identify the key.
-func keyPrefix(wrapped []byte) string { return hex.EncodeToString(wrapped[:min(len(wrapped), 8)]) }
+// keyPrefix returns the first twelve bytes of an encrypted key in hex. The test history uses them to identify the key.
+func keyPrefix(wrapped []byte) string { return hex.EncodeToString(wrapped[:min(len(wrapped), 12)]) }
 
 // applyKeyResult stores in op the result of a request for a buyer's encryption key.
 func applyKeyResult(op *history.PersonalDataOp, key holdfast.PersonKey, err error) error {
