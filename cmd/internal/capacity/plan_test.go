@@ -75,8 +75,8 @@ func TestPlanWarnsOfLimits(t *testing.T) {
 func TestCommandPlansAFileAndNamesWrongFlags(t *testing.T) {
 	for args, want := range map[string]string{
 		"--visitors 60000":                     "100 joins and 4.4 orders per second",
-		"--visitors 60000 --arrive-within 3m":  "is enough with --cores 4: holdfast serve with HTTPS and no CDN needs 3,",
-		"--visitors 60000 --arrive-within 1m":  "is not enough with --cores 4: holdfast serve with HTTPS and no CDN needs 7,",
+		"--visitors 60000 --arrive-within 3m":  "is enough with --cores 4: holdfast serve with HTTPS and no CDN needs 2,",
+		"--visitors 60000 --arrive-within 1m":  "is not enough with --cores 4: holdfast serve with HTTPS and no CDN needs 6,",
 		"":                                     "--visitors must be",
 		"--visitors 9 --tickets-per-order NaN": "--tickets-per-order must be",
 		"--visitors 9 --measured plan.go":      "--measured: the file",
