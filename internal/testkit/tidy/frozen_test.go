@@ -19,11 +19,13 @@ const sumsFile = "SHA256SUMS"
 // frozenFolders has the data that earlier builds stored, and that every later build must open. For each folder, it has
 // a regular expression for the whole paths of the frozen files in it.
 var frozenFolders = map[string]string{
-	"cmd/holdfast/testdata/releases":                      `v0\.1\.0-rc\..*`,
-	"cmd/holdfast/testdata/releases/v0.1.0":               `.*`,
-	"fsm/testdata":                                        `stored\..*|sales-v.*`,
-	"internal/testkit/frozenlog/testdata/releases/v0.1.0": `.*`,
-	"node/testdata":                                       `.*`,
+	"cmd/holdfast/testdata/releases":            `v0\.1\.0-rc\..*`,
+	"cmd/holdfast/testdata/releases/v0.1.0":     `.*`,
+	"cmd/holdfast/testdata/releases/v0.2.0-dev": `.*`,
+	"fsm/testdata": `stored\..*|sales-v.*`,
+	"internal/testkit/frozenlog/testdata/releases/v0.1.0":     `.*`,
+	"internal/testkit/frozenlog/testdata/releases/v0.2.0-dev": `.*`,
+	"node/testdata": `.*`,
 }
 
 func TestFrozenFilesAreUnchanged(t *testing.T) {
