@@ -376,3 +376,55 @@ func TestASteadyStreamOfJoinsIsBatched(t *testing.T) {
 		})
 	}
 }
+
+func TestJoinsWaitOnlyInASpike(t *testing.T) {
+	const joins = 2 * quickBatchesMax
+	for gap, wantAtOnce := range map[time.Duration]int{
+		time.Millisecond:                   quickBatchesMax,
+		spikeInterval / 2:                  quickBatchesMax,
+		spikeInterval/2 + time.Millisecond: joins,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			j := newTestJoins(t, &fakeShard{})
+			atOnce := 0
+			for ; atOnce < joins; atOnce++ {
+				began := time.Now()
+				if _, err := j.Join(t.Context(), Joiner{Key: key(atOnce)}, false); err != nil {
+					t.Fatal(err)
+				}
+				if time.Since(began) > 0 {
+					break
+				}
+				time.Sleep(gap)
+			}
+			if atOnce != wantAtOnce {
+				t.Errorf("a join every %v: got %d before the first that waits, want %d", gap, atOnce, wantAtOnce)
+			}
+		})
+	}
+}
+
+func TestNoPauseFollowsAFullBatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shard := &fakeShard{gate: make(chan struct{})}
+		j := newTestJoins(t, shard)
+		var visitors sync.WaitGroup
+		for n := range 1 + 2*batchSizeNormal {
+			visitors.Go(func() {
+				if _, err := j.Join(t.Context(), Joiner{Key: key(n)}, false); err != nil {
+					t.Error(err)
+				}
+			})
+			if n == 0 {
+				synctest.Wait()
+			}
+		}
+		synctest.Wait()
+		began := time.Now()
+		close(shard.gate)
+		visitors.Wait()
+		if took := time.Since(began); took > 0 {
+			t.Errorf("batches of %v took %v, want no pause", shard.sizes, took)
+		}
+	})
+}
