@@ -7,6 +7,7 @@ import (
 	"encoding/csv"
 	"encoding/xml"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -102,11 +103,16 @@ func (a *Account) Entries() []Entry {
 }
 
 // Statement returns the request that imports the latest entries as a table, or all if there are fewer. An entry's text begins
-// with its number, so that it is the same entry in every statement.
+// with its number, so that it is the same entry in every statement. The table begins earlier if it would have only the second of two
+// equal entries: holdfast leaves that one to staff, because it may be the first with another text.
 func (a *Account) Statement(latest int) (organizer.BankImportRequest, error) {
 	rows := [][]string{{"Date", "Amount", "Currency", "Name", "IBAN", "Text"}}
 	entries := a.Entries()
-	for i := max(len(entries)-latest, 0); i < len(entries); i++ {
+	first := max(len(entries)-latest, 0)
+	for i := len(entries) - 1; i >= first; i-- {
+		first = min(first, slices.Index(entries, entries[i]))
+	}
+	for i := first; i < len(entries); i++ {
 		e := entries[i]
 		amount := holdfast.Money{AmountMinor: e.AmountMinor, Currency: "eur"}.Decimal()
 		rows = append(rows, []string{e.day, amount, "EUR", "Ann Payer", e.IBAN, fmt.Sprintf("Entry %d for %s", i+1, e.Text)})
