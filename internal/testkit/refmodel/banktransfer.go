@@ -119,7 +119,7 @@ func (m *model) beginBankTransfer(e *modelEvent, c *command.BeginBankTransfer) h
 	traits := c.Traits
 	traits[holdfast.Card] = holdfast.Trait{}
 	bill := h.bill(c.Promo)
-	total := bill.totals().Total()
+	total := bill.total()
 	switch promo := m.checkPromo(h, c.Promo); {
 	case !m.offersBankTransfer(h), traits[holdfast.Mailbox].IsZero(), c.EmailHash == holdfast.EmailHash{}:
 		return holdfast.BankTransferUnavailable

@@ -24,6 +24,7 @@ var transferGoals = map[string]func(l *modelPaymentLink, h *modelHold) bool{
 	},
 	"a transfer that late money has paid": func(l *modelPaymentLink, h *modelHold) bool { return h.order.invoiced && l.transfer.isCovered },
 	"a transfer that is paid by card":     func(_ *modelPaymentLink, h *modelHold) bool { return h.order.payment != nil },
+	"a transfer with a donation":          func(_ *modelPaymentLink, h *modelHold) bool { return h.order.invoiced && h.order.bill.donation > 0 },
 	"parts that have bought nothing": func(l *modelPaymentLink, h *modelHold) bool {
 		return l.State != holdfast.PaymentLinkPaid && len(l.transfer.liveParts()) > 0
 	},
@@ -125,6 +126,9 @@ func (d *driver) chooseTransfer(t *dice, e *modelEvent) {
 	held := d.model.holds[holdfast.HoldID(hold.ID)]
 	if held == nil || often(t, "another hold", 1, 8) {
 		held = d.holdOf(t, e, isOpen)
+	}
+	if donation := drawDonation(t.aside()); donation.IsSet {
+		_ = d.send(t, &command.SetPriceTypes{Header: d.header(e.id), Buyer: d.ownerOf(t, held), Hold: held.id, Donation: donation})
 	}
 	c := &command.BeginBankTransfer{Header: d.header(e.id), Buyer: d.ownerOf(t, held), Hold: held.id, Traits: drawTraits(t),
 		EmailHash: one(t, "email", holdfast.EmailHash{1}, holdfast.EmailHash{2}, drawEmail(t)), Person: drawPerson(t)}
