@@ -21,5 +21,8 @@ func TestDashboardRehearsesASale(t *testing.T) {
 	v.until("the report is there", `!!document.querySelector('#report')`)
 	v.untilText("it begins with the verdict", "#verdict", "Ready for 100 visitors")
 	v.check("rehearsal-report")
+	if *images != "" {
+		writeImage(t, "rehearsal.png", v.image("#report"))
+	}
 	v.wellBehaved()
 }
