@@ -178,19 +178,17 @@ func newCrowd(cfg Config, brief rehearsal.Brief, dates ...view.Event) *Crowd {
 // arrive starts the given number of buyers, evenly spread over the time window. It returns once each has joined the
 // queue or left. The buyers then continue in the background; use wait to wait for them.
 //
-// With Config.Direct, a buyer starts only when this process has an idle core. Otherwise a saturated crowd would answer
-// all handshakes late, and spend its time on repeating them. The delay counts as latency.
+// A buyer starts only when this process has an idle core, and the delay counts as their latency. Otherwise a saturated crowd
+// would read every answer seconds late: it would repeat handshakes, and report its own delay as a pause of the cluster.
 func (crowd *Crowd) arrive(ctx context.Context, buyers int, window time.Duration) {
 	var joining sync.WaitGroup
 	defer joining.Wait()
 	awaitCore := func() {}
-	if crowd.cfg.Direct {
-		probe, err := overload.NewProbe()
+	if probe, err := overload.NewProbe(); err != nil {
 		crowd.noteShortage(err)
-		if err == nil {
-			defer probe.Close()
-			awaitCore = probe.Yield
-		}
+	} else {
+		defer probe.Close()
+		awaitCore = probe.Yield
 	}
 	began := time.Now()
 	for i := range buyers {

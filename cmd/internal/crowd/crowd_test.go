@@ -137,6 +137,28 @@ func TestArrivalsDoNotWaitForTheShop(t *testing.T) {
 	}
 }
 
+// With thousands of buyers in its run queue, a crowd would read answers late, and measure itself instead of the shop.
+func TestArrivalsWaitForAnIdleCore(t *testing.T) {
+	const buyers = 300
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	var busy, crowded atomic.Int64
+	w := newCrowd(Config{Frontends: []string{"http://shop"}}, rehearsal.Brief{}, view.Event{})
+	w.http.Transport = handlerTransport(func(w http.ResponseWriter, _ *http.Request) {
+		if busy.Add(1) > buyers/10 {
+			crowded.Add(1)
+		}
+		defer busy.Add(-1)
+		for range 1000 {
+			runtime.Gosched()
+		}
+		w.WriteHeader(http.StatusNotFound)
+	})
+	w.arrive(t.Context(), buyers, 0)
+	if arrived := w.Live.Arrived.Load(); arrived != buyers || crowded.Load() > 0 {
+		t.Errorf("%d buyers arrived, %d of them while many waited for the core; want %d and 0", arrived, crowded.Load(), buyers)
+	}
+}
+
 func TestWaitingBuyersHaveNoGoroutine(t *testing.T) {
 	const buyers = 1000
 	w := testCrowd(t, func(w http.ResponseWriter, _ *http.Request) {
