@@ -3,6 +3,7 @@ package bench
 import (
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -51,6 +52,24 @@ func TestTheSearchReachesEveryKindOfCommand(t *testing.T) {
 		case want == "release, with a full waitlist" && found[at].MemoryMB > 1:
 			t.Errorf("a pass through the waitlist allocates for each entry: %+v", found[at])
 		}
+	}
+}
+
+// The runtime sweeps a large heap beside the commands, which would double their times.
+func TestACommandIsNotChargedForOtherGoroutines(t *testing.T) {
+	const work = 100 * time.Millisecond
+	search := commandSearch{venue: &slowVenue{}}
+	ms := search.measure(byVisitor, "wait", "wait", func() string {
+		var other sync.WaitGroup
+		other.Go(func() {
+			for began := time.Now(); time.Since(began) < work; {
+			}
+		})
+		other.Wait()
+		return "ok"
+	})
+	if ms > milliseconds(work/10) {
+		t.Errorf("a command that only waited has taken %v ms of CPU", ms)
 	}
 }
 

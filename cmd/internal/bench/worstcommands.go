@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"maps"
-	"os"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -64,12 +63,11 @@ func (s *commandSearch) tryVenue(h *slowVenue) error {
 
 // measure runs f, which returns its answer, and keeps the cost if it is the highest of its kind.
 func (s *commandSearch) measure(by, kind, what string, f func() string) (ms float64) {
-	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // the CPU time is that of the whole process
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // or f would assist a collection that others have caused
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	began := localcluster.CPUTime(os.Getpid())
-	answer := f()
-	ms = milliseconds(localcluster.CPUTime(os.Getpid()) - began)
+	var answer string
+	ms = milliseconds(localcluster.CPUTimeOf(func() { answer = f() }))
 	runtime.ReadMemStats(&after)
 	s.tried++
 	if by == byOrganization && s.venue.oversized {

@@ -20,9 +20,22 @@ func childAttributes() *syscall.SysProcAttr {
 
 // CPUTime returns the CPU time of all threads of a process; 0 when it is not known.
 func CPUTime(pid int) time.Duration {
-	var t unix.Timespec
 	// This expression is Linux's id for the CPU clock of a process, as computed by clock_getcpuclockid(3).
-	if unix.ClockGettime(int32(^pid<<3|2), &t) != nil {
+	return readClock(int32(^pid<<3 | 2))
+}
+
+// CPUTimeOf runs f and returns its CPU time, without that of other goroutines; 0 when it is not known.
+func CPUTimeOf(f func()) time.Duration {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	began := readClock(unix.CLOCK_THREAD_CPUTIME_ID)
+	f()
+	return readClock(unix.CLOCK_THREAD_CPUTIME_ID) - began
+}
+
+func readClock(id int32) time.Duration {
+	var t unix.Timespec
+	if unix.ClockGettime(id, &t) != nil {
 		return 0
 	}
 	return time.Duration(t.Nano())

@@ -14,6 +14,12 @@ func childAttributes() *syscall.SysProcAttr { return nil }
 // CPUTime always returns 0; it is implemented only on Linux.
 func CPUTime(int) time.Duration { return 0 }
 
+// CPUTimeOf runs f and returns 0; only Linux measures its time.
+func CPUTimeOf(f func()) time.Duration {
+	f()
+	return 0
+}
+
 // Resume does nothing, because processes are paused only on Linux.
 func (p *Process) Resume() {}
 
