@@ -176,7 +176,7 @@ type browser struct {
 
 func (s *site) stranger() *browser {
 	b := &browser{site: s, http: webtest.NewClient(s, nil)}
-	b.http.Timeout = time.Minute
+	b.http.Timeout = 5 * time.Minute // only ends a hang: under the race detector, saving 200 dates can take over a minute
 	b.http.Transport = patientTransport{b.http.Transport}
 	return b
 }
