@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -62,6 +63,7 @@ func TestFuzzedShopHaltsNoShard(t *testing.T) {
 				f.step()
 				if step%50 == 0 {
 					f.checkShards()
+					f.checkBuyers()
 					f.replaceEndedEvents()
 				}
 				if t.Failed() {
@@ -69,6 +71,7 @@ func TestFuzzedShopHaltsNoShard(t *testing.T) {
 				}
 			}
 			f.checkShards()
+			f.checkBuyers()
 		})
 		if !passed {
 			return
@@ -88,6 +91,7 @@ type shopFuzzer struct {
 	g         *webtest.Cluster
 	money     *webtest.Bank
 	box       *webtest.Mailbox
+	vault     *person.Vault
 	frontends []*webtest.Frontend
 	events    []*fuzzedEvent
 	visitors  []*fuzzedVisitor
@@ -143,11 +147,11 @@ func newShopFuzzer(t *testing.T, seed uint64, done map[string]int) *shopFuzzer {
 		}
 	})
 	f.money = webtest.NewBank(f.g)
-	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(f.g.Client))
+	f.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(f.g.Client))
 	for range 2 {
 		f.frontends = append(f.frontends,
 			f.g.Serve(withoutLimits, behindProxy, webtest.WithEmail(f.box), f.money.Configure, func(c *frontend.Config) {
-				c.Persons = vault
+				c.Persons = f.vault
 			}))
 	}
 	for sort := range 5 {
@@ -532,6 +536,8 @@ func (f *shopFuzzer) organize(e *fuzzedEvent) {
 		}
 	case *command.Allocate:
 		c.Allocation = pick(f, "public", "friends", c.Allocation)
+	case *command.CorrectPerson:
+		f.encryptBuyer(e, c)
 	case *command.PostponeEvent:
 		c.Starts = eventspec.LocalTime{UnixMs: e.spec.Details.Starts.UnixMs + f.Int64N(100)*time.Hour.Milliseconds()}
 		c.Doors = eventspec.LocalTime{}
@@ -563,6 +569,19 @@ func (f *shopFuzzer) organize(e *fuzzedEvent) {
 			))
 		}
 	}
+}
+
+// encryptBuyer replaces the random bytes of a correction. A shard has no key to check them, so the shop would rightly
+// report them as damaged data.
+func (f *shopFuzzer) encryptBuyer(e *fuzzedEvent, c *command.CorrectPerson) {
+	record := person.Record{Event: e.ref.ID, Hold: c.Order.Hold()}
+	if o, err := f.g.Client.GetOrder(f.t.Context(), e.ref, c.Order); err == nil {
+		record = person.BuyerOf(&o)
+	}
+	var err error
+	c.Ciphertext, err = f.vault.Encrypt(f.t.Context(), record.Event, record.Hold,
+		person.Person{Email: email.MustParse(f.mail()), Name: "Ben"})
+	f.survive("encrypt", err)
 }
 
 func (f *shopFuzzer) order(e *fuzzedEvent) holdfast.OrderID {
@@ -716,6 +735,18 @@ func (f *shopFuzzer) mutateList(v reflect.Value) string {
 		return fmt.Sprint(" begins with ", i)
 	}
 	return fmt.Sprintf("[%d]%s", i, f.mutate(v.Index(i)))
+}
+
+// checkBuyers checks that the buyer of each order can be decrypted, which only few requests would find out.
+func (f *shopFuzzer) checkBuyers() {
+	for _, e := range f.events {
+		for _, order := range e.orders {
+			_, _, err := f.vault.Lookup(f.t.Context(), person.StoreOf(f.g.Client), e.ref, order.Hold())
+			if errors.Is(err, holdfast.Internal) {
+				f.t.Error(err)
+			}
+		}
+	}
 }
 
 // checkShards checks the invariants of each shard, and that it could restart from a snapshot.
