@@ -1,9 +1,11 @@
 package office_test
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
@@ -18,11 +20,14 @@ import (
 // applyShow applies a show, and checks that nothing is left to do.
 func applyShow(t *testing.T, c *client.Client, show eventspec.Show) {
 	t.Helper()
-	plan, err := eventplan.PlanFile(t.Context(), c, eventfile.FileOf(show))
+	// Under the race detector, a show at the limit of seats can need more than the client's default timeout.
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	plan, err := eventplan.PlanFile(ctx, c, eventfile.FileOf(show))
 	must(t, err)
-	_, err = plan.Apply(t.Context(), c)
+	_, err = plan.Apply(ctx, c)
 	must(t, err)
-	plan, err = eventplan.PlanFile(t.Context(), c, eventfile.FileOf(show))
+	plan, err = eventplan.PlanFile(ctx, c, eventfile.FileOf(show))
 	must(t, err)
 	if plan.Changes() {
 		t.Error("a part of the show was not applied")
