@@ -42,9 +42,16 @@ func (n *Node) TakeSnapshot(shard holdfast.ShardID) error {
 	return g.takeSnapshot()
 }
 
-// Reopen restarts a shard's Raft group, as the node itself does when the group is stuck.
-func (n *Node) Reopen(shard holdfast.ShardID) {
-	n.shards()[shard].currentGroup().requestRestart("requested by a test")
+// Reopen asks for a restart of a shard's Raft group, as the node itself does when the group is stuck. The old group may
+// serve, and look ready, until isDone returns true.
+func (n *Node) Reopen(shard holdfast.ShardID) (isDone func() bool) {
+	s := n.shards()[shard]
+	old := s.currentGroup()
+	old.requestRestart("requested by a test")
+	return func() bool {
+		g := s.currentGroup()
+		return g != nil && g != old
+	}
 }
 
 // Disk returns the node's disk.

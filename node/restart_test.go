@@ -166,14 +166,21 @@ func TestNodeWithEmptyDiskJoinsAsLearner(t *testing.T) {
 func TestGroupRestartLosesNothing(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
-		for i := range 20 {
-			if i%5 == 0 {
-				c.Nodes[c.awaitLeader(shard)].Reopen(shard)
+		const restarts, holdsPerRestart = 4, 5
+		for round := range restarts {
+			isDone := c.Nodes[c.awaitLeader(shard)].Reopen(shard)
+			for i := range holdsPerRestart {
+				c.expect(holdfast.OK, shard, c.hold(shard, event, 1, holdfast.SeatIndex(round*holdsPerRestart+i)))
 			}
-			c.expect(holdfast.OK, shard, c.hold(shard, event, 1, holdfast.SeatIndex(i)))
+			c.await("the group has restarted", isDone)
 		}
 		c.awaitReady()
 		c.checkReplicas(shard)
+		c.read(c.awaitLeader(shard), shard, false, func(m *fsm.Machine) {
+			if view, _ := m.Event(event); view.Total.Held != restarts*holdsPerRestart {
+				t.Errorf("%d units are held, want %d", view.Total.Held, restarts*holdsPerRestart)
+			}
+		})
 	})
 }
 
