@@ -119,6 +119,7 @@ func New(endpoints []string, opts ...Option) (*Conn, error) {
 		// Turn off gRPC's own retries, because package retry decides when to retry.
 		grpc.WithDisableServiceConfig(),
 		grpc.WithDisableRetry(),
+		grpc.WithChainStreamInterceptor(withoutTransparentRetry),
 	}
 	for _, opt := range opts {
 		opt(c)

@@ -89,3 +89,15 @@ func (c *Conn) memberConn(p path, i int) (*memberConn, error) {
 	}
 	return c.conns[p][i], nil
 }
+
+// withoutTransparentRetry keeps gRPC from opening a two-way stream again after a stopping node has refused it, which gRPC
+// does despite WithDisableRetry. Its Recv would wait for a new connection while it holds the mutex that Send needs, and
+// the virtual time of tests (testing/synctest) cannot advance while a goroutine waits on a mutex.
+func withoutTransparentRetry(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn, method string,
+	open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+	stream, err := open(ctx, desc, cc, method, opts...)
+	if err == nil && desc.ClientStreams {
+		stream.Context() // as documented, this call disables all later retries
+	}
+	return stream, err
+}
