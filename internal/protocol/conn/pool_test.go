@@ -17,7 +17,7 @@ import (
 
 // refuseStreams serves HTTP/2 like a node that is stopping: it refuses every stream unread, and counts them.
 func refuseStreams(conn net.Conn, refused *atomic.Int32) {
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	framer := http2.NewFramer(conn, conn)
 	_, err := io.CopyN(io.Discard, conn, int64(len(http2.ClientPreface)))
 	if err == nil {
@@ -53,7 +53,7 @@ func TestGRPCRepeatsARefusedStreamOnlyIfItHasOneRequest(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer c.Close()
+			t.Cleanup(func() { _ = c.Close() })
 			member, err := c.Member("stopping")
 			if err != nil {
 				t.Fatal(err)
