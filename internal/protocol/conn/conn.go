@@ -56,6 +56,7 @@ type Conn struct {
 	mu      sync.Mutex
 	conns   map[path][]*memberConn // they stay open until Close, or until the node gets another path
 	tunnels map[string]path        // by address, for the nodes that answer only through another
+	keepers map[path]int           // see keepOpen
 	closed  bool
 }
 
@@ -105,7 +106,7 @@ func New(endpoints []string, opts ...Option) (*Conn, error) {
 		return nil, WithOp("client", Invalid("endpoints", "at least one node's address is required"))
 	}
 	c := &Conn{timeout: TimeoutDefault, log: slog.New(slog.DiscardHandler), conns: map[path][]*memberConn{},
-		tunnels: map[string]path{}}
+		tunnels: map[string]path{}, keepers: map[path]int{}}
 	c.self = c
 	c.dialOptions = []grpc.DialOption{
 		grpc.WithTransportCredentials(insecure.NewCredentials()),

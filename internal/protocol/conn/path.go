@@ -3,6 +3,7 @@ package conn
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"net"
 	"slices"
@@ -67,18 +68,19 @@ func (r *routes) searchPath(address string) {
 	c := r.c
 	current := c.currentPath(address)
 	others := slices.DeleteFunc(r.pathsTo(address), func(p path) bool { return p == current })
+	for _, p := range others {
+		defer c.keepOpen(p)()
+	}
 	began := time.Now()
 	found, ok := c.firstToAnswer(others)
 	// The node may only have been slow or restarting. So the current path gets as long as the other has needed.
 	if ok && !c.answersWithin(max(pathGraceMin, time.Since(began)), current) {
 		c.switchPath(current, found)
 	}
-	for _, p := range others {
-		c.closeIfUnused(p)
-	}
 }
 
-// pathsTo returns the direct path, and one through each other node that has not failed its last request.
+// pathsTo returns the direct path, and one through each other node. A node that was silent may be the only one that
+// answers now.
 func (r *routes) pathsTo(address string) []path {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -88,7 +90,7 @@ func (r *routes) pathsTo(address string) []path {
 			continue
 		}
 		for _, m := range r.roster {
-			if via := m.GetClientAddress(); via != "" && via != address && !r.failed(via) {
+			if via := m.GetClientAddress(); via != "" && via != address {
 				paths = append(paths, path{address, via, target.GetId()})
 			}
 		}
@@ -120,20 +122,21 @@ func (c *Conn) firstToAnswer(paths []path) (first path, ok bool) {
 	return first, first != path{}
 }
 
-// answersWithin probes a path, and goes on connecting until the time is up. gRPC's backoff does not count.
+// answersWithin probes a path for a limited time. gRPC's backoff does not count.
 func (c *Conn) answersWithin(limit time.Duration, p path) bool {
 	if conn, err := c.firstConn(p); err == nil && conn.GetState() == connectivity.TransientFailure {
 		limit += connectBackoff.MaxDelay
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, limit)
 	defer cancel()
-	return c.probe(ctx, p, grpc.WaitForReady(true))
+	return c.probe(ctx, p)
 }
 
-func (c *Conn) probe(ctx context.Context, p path, opts ...grpc.CallOption) bool {
+// probe goes on connecting until ctx ends, since an attempt that began before the network was repaired may still fail.
+func (c *Conn) probe(ctx context.Context, p path) bool {
 	conn, err := c.firstConn(p)
 	if err == nil {
-		_, err = api.NewClusterClient(conn).Routes(ctx, &api.RoutesRequest{}, opts...)
+		_, err = api.NewClusterClient(conn).Routes(ctx, &api.RoutesRequest{}, grpc.WaitForReady(true))
 	}
 	return err == nil
 }
@@ -147,8 +150,10 @@ func (c *Conn) firstConn(p path) (*memberConn, error) {
 // switchPath replaces a path, if it is still in use. Closing its connections makes the calls on them try again at once.
 func (c *Conn) switchPath(from, to path) {
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	switch {
 	case c.closed || c.pathTo(from.address) != from:
+		return
 	case to.via == "":
 		delete(c.tunnels, to.address)
 		c.log.Info("the tunnel to a node is no longer needed", "member", to.address)
@@ -157,18 +162,18 @@ func (c *Conn) switchPath(from, to path) {
 		c.log.Warn("a node answers only through another", "member", to.address, "via", to.via)
 		c.wg.Go(func() { c.returnToDirect(to) })
 	}
-	c.mu.Unlock()
-	c.closeIfUnused(from)
+	c.closePath(from)
 }
 
 // returnToDirect gives a tunnel up when the direct path works again, or the node has left the cluster.
 func (c *Conn) returnToDirect(detour path) {
 	direct := path{address: detour.address}
 	for c.pause(directRetryInterval) && c.currentPath(detour.address) == detour {
+		release := c.keepOpen(direct)
 		if !c.routes.hasMember(detour.id) || c.answersWithin(routesTimeout, direct) {
 			c.switchPath(detour, direct)
 		}
-		c.closeIfUnused(direct)
+		release()
 	}
 }
 
@@ -178,13 +183,28 @@ func (r *routes) hasMember(id string) bool {
 	return slices.ContainsFunc(r.roster, func(m *api.Member) bool { return m.GetId() == id })
 }
 
-// closeIfUnused closes a path's connections in the background, because gRPC may take seconds over a broken one.
-func (c *Conn) closeIfUnused(p path) {
+// keepOpen keeps a path's connections for a probe or a tunnel, although calls may take another path. The last release
+// closes them in that case, so that the next probe connects afresh and does not wait for TCP to send again.
+func (c *Conn) keepOpen(p path) (release func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.closed || c.pathTo(p.address) == p {
-		return
+	c.keepers[p]++
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.keepers[p]--; c.keepers[p] > 0 {
+			return
+		}
+		delete(c.keepers, p)
+		if !c.closed && c.pathTo(p.address) != p {
+			c.closePath(p)
+		}
 	}
+}
+
+// closePath closes a path's connections in the background, because gRPC may take seconds over a broken one. The caller
+// must hold c.mu.
+func (c *Conn) closePath(p path) {
 	for _, conn := range c.conns[p] {
 		c.wg.Go(func() { _ = conn.Close() }) // it fails only the second time
 	}
@@ -203,12 +223,14 @@ func (c *Conn) pause(d time.Duration) bool {
 
 // dialTunnel returns a connection to a node that another node carries. dialing limits only its opening.
 func (c *Conn) dialTunnel(dialing context.Context, p path) (net.Conn, error) {
+	ctx, cancel := context.WithCancel(c.ctx)
+	context.AfterFunc(ctx, c.keepOpen(path{address: p.via}))
 	carrier, err := c.firstConn(path{address: p.via})
 	if err != nil {
+		cancel()
 		return nil, err
 	}
 	near, far := net.Pipe()
-	ctx, cancel := context.WithCancel(c.ctx)
 	context.AfterFunc(ctx, func() { far.Close() })
 	defer context.AfterFunc(dialing, cancel)()
 	stream, err := api.NewClusterClient(carrier).Tunnel(ctx)
@@ -217,7 +239,8 @@ func (c *Conn) dialTunnel(dialing context.Context, p path) (net.Conn, error) {
 	}
 	if err != nil {
 		cancel()
-		return nil, err
+		// Only the text: gRPC ends calls that wait for a connection if the dialer's error has a status.
+		return nil, errors.New(err.Error())
 	}
 	// If the client is closed, these do not start, and the end of ctx closes the pipe.
 	c.startGoroutine(func() { tunnel.Send(stream, far) })
