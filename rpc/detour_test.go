@@ -57,7 +57,8 @@ func keepSending(t *testing.T, c *client.Client, event holdfast.EventRef) (stop 
 			if kind := holdfast.KindOf(err); kind == holdfast.Unknown || kind == holdfast.Unavailable {
 				t.Error(err)
 			}
-			gap, answered = max(gap, time.Since(answered)), time.Now()
+			gap = max(gap, time.Since(answered))
+			answered = time.Now()
 		}
 		longest <- gap
 	}()

@@ -192,7 +192,8 @@ func (c *Conn) keepOpen(p path) (release func()) {
 	return func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.keepers[p]--; c.keepers[p] > 0 {
+		c.keepers[p]--
+		if c.keepers[p] > 0 {
 			return
 		}
 		delete(c.keepers, p)
