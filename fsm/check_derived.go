@@ -48,6 +48,9 @@ func (m *Machine) acceptLeftoversOf(live *Machine) {
 	if max(live.coolDownsEndAt, m.coolDownsEndAt) <= m.state.clock { // the buyer's record may be gone
 		m.coolDownsEndAt = live.coolDownsEndAt
 	}
+	if live.waitlistSummaries.describe(&m.state) {
+		m.waitlistSummaries = live.waitlistSummaries
+	}
 	m.state.acceptListOrderOf(&live.state)
 	m.state.acceptErasedPersonsOf(&live.state)
 	for e := range m.state.eachEvent {

@@ -69,18 +69,18 @@ type machineScratch struct {
 	// Scratch memory, reused between commands.
 	toPrefetch          prefetchList // records to load into the CPU cache for the next commands
 	decoder             command.Decoder
-	picker              seating.Picker        // chooses the seats for a hold
-	plan                ticketPlan            // the tickets that the current command gives to a hold
-	holdSeats           []holdfast.SeatIndex  // seats of the hold that is being changed
-	ticketLines         []eventspec.Line      // the bill of the hold that is being sold
-	dueHolds            []holdSlot            // returned by holdTimers
-	dueSessions         []buyerSlot           // returned by sessionTimers
-	changedQueues       []*event              // events whose queue has changed in this entry
-	eventsWithOffersDue []*event              // events with available units to offer to their waitlist
-	unmetWishes         map[waitlistWish]bool // waitlist wishes that the available units could not satisfy
-	activatedEffects    []effectSlot          // returned by delayedEffects
-	seasonsDue          []*event              // see noteSeasons
-	resalesDue          []resaleSeat          // returned seats that the current command may have sold
+	picker              seating.Picker       // chooses the seats for a hold
+	plan                ticketPlan           // the tickets that the current command gives to a hold
+	holdSeats           []holdfast.SeatIndex // seats of the hold that is being changed
+	ticketLines         []eventspec.Line     // the bill of the hold that is being sold
+	dueHolds            []holdSlot           // returned by holdTimers
+	dueSessions         []buyerSlot          // returned by sessionTimers
+	changedQueues       []*event             // events whose queue has changed in this entry
+	eventsWithOffersDue []*event             // events with available units to offer to their waitlist
+	unmetWishes         wishSet              // waitlist wishes that the available units could not satisfy
+	activatedEffects    []effectSlot         // returned by delayedEffects
+	seasonsDue          []*event             // see noteSeasons
+	resalesDue          []resaleSeat         // returned seats that the current command may have sold
 }
 
 // applyOutput collects the output of one call to Apply.

@@ -35,7 +35,8 @@ type machineDerived struct {
 	personByHold               container.Index[personSlot]      // the personal data of a hold or order
 	personByOfferedTo          container.Index[personSlot]      // the personal data of a waitlist's offer, by its mailbox
 	waitlistByOffer            map[holdfast.HoldID]waitlistSlot // the entries that have an email address
-	pendingChanges             map[holdfast.HoldID]pendingSlot  // the change that a hold is for
+	waitlistSummaries          waitlistSummaries
+	pendingChanges             map[holdfast.HoldID]pendingSlot // the change that a hold is for
 	basketByHold               map[holdfast.HoldID]basketSlot
 	resales                    map[resaleSeat]orderSlot // the order that has returned a seat, and waits for its refund
 

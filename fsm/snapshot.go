@@ -264,7 +264,7 @@ func New(cfg Config) *Machine {
 			orderIndex:      orderindex.New(),
 		},
 	}
-	m.unmetWishes = map[waitlistWish]bool{}
+	m.unmetWishes = wishSet{}
 	m.listingChanges = &changelog.Log{}
 	m.listingVersions = map[holdfast.EventID]listingVersion{}
 	m.rebuildDerived(everything)

@@ -235,13 +235,18 @@ func (m *Machine) offerUnits(e *event) {
 	withheld := m.searches.withheld(e)
 	steps := withheld
 	for i := 0; i < len(e.waitlist) && available > 0; {
-		entry := m.state.waitlist.At(e.waitlist[i])
-		if steps > seating.StepsMax || room.othersWaitBefore(entry) {
+		summary := &m.waitlistSummaries[e.waitlist[i]]
+		if steps > seating.StepsMax || room.othersWaitBefore(summary) {
 			break
 		}
 		steps += waitlistEntrySteps
-		network := entry.Traits[holdfast.Network]
-		if uint32(entry.Count) > available || passedOver[network] || m.unmetWishes[entry.waitlistWish] || !entry.isPossible(e) {
+		network := summary.network
+		if uint32(summary.count) > available || passedOver[network] || m.unmetWishes[summary.wish] {
+			i++
+			continue
+		}
+		entry := m.state.waitlist.At(e.waitlist[i])
+		if !entry.isPossible(e) {
 			i++
 			continue
 		}
@@ -260,7 +265,7 @@ func (m *Machine) offerUnits(e *event) {
 		case outcome == holdfast.NetworkAtLimit:
 			passedOver[network] = true
 		case outcome != holdfast.OK && len(m.unmetWishes) < unmetWishesMax:
-			m.unmetWishes[entry.waitlistWish] = true
+			m.unmetWishes[summary.wish] = true
 		}
 		if outcome != holdfast.OK || m.exceedsTierLimitOfMailbox(e, entry) {
 			i++
@@ -286,8 +291,8 @@ func (m *Machine) exceedsTierLimitOfMailbox(e *event, entry *waitlistEntry) bool
 
 // othersWaitBefore reports whether an entry's position is from the event's queue, and one before it is still to be
 // called.
-func (e *event) othersWaitBefore(entry *waitlistEntry) bool {
-	return e.isCalling() && entry.Queue == e.queueID() && e.queue.calledUpTo < entry.Position
+func (e *event) othersWaitBefore(entry *waitlistSummary) bool {
+	return e.isCalling() && entry.queue == e.queueID() && e.queue.calledUpTo < entry.position
 }
 
 // makeOffer holds the seats of m.plan for a buyer on the waitlist. If id is not zero, it becomes the hold's ID and the

@@ -121,6 +121,7 @@ func (m *Machine) unindexWaitlistEntry(entry *waitlistEntry) {
 
 func (m *Machine) indexWaitlistEntry(entry *waitlistEntry, slot waitlistSlot) {
 	e := m.state.events[entry.Event]
+	m.waitlistSummaries.set(slot, entry)
 	e.networks.countWaitlisted(entry, +1)
 	if !entry.Offer.IsZero() {
 		e.emailedWaitlistCount++
