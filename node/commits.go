@@ -98,11 +98,11 @@ func (p *proposer) awaitCommits() {
 	for e := range p.proposed {
 		if err := e.future.Error(); err != nil {
 			p.failIfInFlight(e, err)
-		} else {
-			p.mu.Lock()
-			p.transferRefusalsSince = 0 // Raft accepts entries again
-			p.mu.Unlock()
+			continue // the applier or failAllInFlight may have taken the entry first, and still be using it
 		}
+		p.mu.Lock()
+		p.transferRefusalsSince = 0 // Raft accepts entries again
+		p.mu.Unlock()
 		p.recycle(e)
 	}
 }
@@ -136,7 +136,7 @@ func (p *proposer) failEntry(e *entry, err error) {
 	}
 }
 
-// recycle clears a finished entry and keeps it for newEntry to reuse.
+// recycle clears an entry with which the applier has finished, and keeps it for newEntry to reuse.
 func (p *proposer) recycle(e *entry) {
 	clear(e.batches)
 	clear(e.reads)

@@ -281,6 +281,29 @@ func TestRaftErrorsAreClassified(t *testing.T) {
 	}
 }
 
+// failedFuture is Raft's result for an entry that it could not commit.
+type failedFuture struct{ raft.ApplyFuture }
+
+func (failedFuture) Error() error { return raft.ErrLeadershipLost }
+
+// The next leader may commit the entry, and the group may stop, before awaitCommits gets to Raft's error.
+func TestALateErrorLeavesAnEntryToWhoeverHasTakenIt(t *testing.T) {
+	b := newProposerFixture(t).serve()
+	b.offer(2)
+	taken := b.takeInFlight(b.pack(1)[0].data)
+	taken.future = failedFuture{}
+	b.proposed <- taken
+	close(b.proposed)
+	b.awaitCommits()
+
+	b.offer(1)
+	b.pack(1)
+	b.answerEntry(taken, holdfast.LogPosition{}, &command.Output{Results: []byte{7, 8}, Ends: []uint32{1, 2}})
+	if len(b.replies) != 1 || b.replies[0].Err != nil || !slices.Equal(b.replies[0].Results, []byte{7, 8}) {
+		t.Errorf("the replies are %+v, want one for the batch of two commands", b.replies)
+	}
+}
+
 func TestEntryOfAnEarlierLeaderEpochIsNotProposed(t *testing.T) {
 	b := newProposerFixture(t).serve()
 	b.offer(1)
