@@ -50,8 +50,9 @@ type site struct {
 	vault   *person.Vault
 	secrets *clustersecret.Secrets
 	event   holdfast.EventRef
-	ahead   atomic.Int64 // offset of the frontend's clock, in nanoseconds
-	reads   atomic.Int64 // of single events, to answer HTTP requests
+	ahead   atomic.Int64                   // offset of the frontend's clock, in nanoseconds
+	reads   atomic.Int64                   // of single events, to answer HTTP requests
+	readErr atomic.Pointer[holdfast.Error] // what those reads fail with; nil means that they succeed
 	log     record
 	emails  record
 	crowds  record // the URL of each crowd that the frontend was to send
@@ -98,7 +99,7 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 		secrets: clustersecret.New(secretfile.Secret{1}),
 	}
 	s.event = s.cluster.LoadEvent(spec)
-	s.client = s.cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(s.countRead)))
+	s.client = s.cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(s.interceptRead)))
 	s.must(admin.Of(s.client).PutOrganization(t.Context(),
 		holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_test", "acct_sandbox"}}))
 	s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client))
@@ -121,17 +122,22 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 		},
 		Logger: slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Now:    func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) },
+		// With four turns, time comes back as fast as one request uses it, however slow the race detector makes that.
+		Limits: frontend.Limits{WorkTurns: 4},
 	}, webtest.WithPublicURL)
 	s.server = f.Server
 	s.url = f.URL
 	return s
 }
 
-func (s *site) countRead(ctx context.Context, method string, request, reply any, cc *grpc.ClientConn,
+func (s *site) interceptRead(ctx context.Context, method string, request, reply any, cc *grpc.ClientConn,
 	invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	forRequest := ctx.Value(http.ServerContextKey) != nil // the frontend also reads events in the background
 	if r, ok := request.(*api.ReadRequest); ok && forRequest && r.GetRead() == query.Event.Row.Name {
 		s.reads.Add(1)
+		if err := s.readErr.Load(); err != nil {
+			return err
+		}
 	}
 	return invoke(ctx, method, request, reply, cc, opts...)
 }

@@ -49,6 +49,9 @@ type notice struct {
 	Failed bool
 }
 
+// IsSuccess reports whether the notice tells of a form that has done its work.
+func (n notice) IsSuccess() bool { return n.Text != "" && !n.Failed }
+
 const (
 	// SessionCookie has the session of the signed-in person.
 	SessionCookie = "hf_staff"
@@ -213,6 +216,12 @@ func sentence(e *apierror.Error) string {
 	return eventinfo.Capitalize(text)
 }
 
+// errorPage is the data of error.html.
+type errorPage struct {
+	Text        string
+	IsTemporary bool // the same request may succeed later
+}
+
 func (req *request) fail(err error) {
 	e := req.explain(err)
 	if e.RetryAfter > 0 {
@@ -221,7 +230,8 @@ func (req *request) fail(err error) {
 	if e.Status == http.StatusUnauthorized {
 		err = req.signInPage(e.Status, signInForm{})
 	} else {
-		err = req.renderStatus(e.Status, "error", req.translate(sentence(e)))
+		err = req.renderStatus(e.Status, "error", errorPage{Text: req.translate(sentence(e)),
+			IsTemporary: e.Status == http.StatusTooManyRequests || e.Status >= http.StatusInternalServerError})
 	}
 	if err != nil {
 		http.Error(req.w, sentence(req.explain(err)), http.StatusInternalServerError)
