@@ -281,20 +281,42 @@ func TestRaftErrorsAreClassified(t *testing.T) {
 	}
 }
 
-// failedFuture is Raft's result for an entry that it could not commit.
-type failedFuture struct{ raft.ApplyFuture }
+// finishedFuture is Raft's result for an entry.
+type finishedFuture struct {
+	raft.ApplyFuture
+	err error
+}
 
-func (failedFuture) Error() error { return raft.ErrLeadershipLost }
+func (f finishedFuture) Error() error { return f.err }
+
+// finish lets awaitCommits handle Raft's result for one entry, and end.
+func (b *proposerFixture) finish(e *entry, err error) {
+	e.future = finishedFuture{err: err}
+	b.proposed <- e
+	close(b.proposed)
+	b.awaitCommits()
+}
+
+func TestACommitEndsAStuckTransfer(t *testing.T) {
+	b := newProposerFixture(t).serve()
+	b.offer(1)
+	e := b.pack(1)[0]
+	b.backOff(true)
+	b.clock.now += time.Second
+	b.apply(e)
+	before := b.transferStuckFor()
+	b.finish(e, nil)
+	if after := b.transferStuckFor(); before != time.Second || after != 0 {
+		t.Errorf("the transfer is stuck for %v before the commit and %v after it, want 1s and 0s", before, after)
+	}
+}
 
 // The next leader may commit the entry, and the group may stop, before awaitCommits gets to Raft's error.
 func TestALateErrorLeavesAnEntryToWhoeverHasTakenIt(t *testing.T) {
 	b := newProposerFixture(t).serve()
 	b.offer(2)
 	taken := b.takeInFlight(b.pack(1)[0].data)
-	taken.future = failedFuture{}
-	b.proposed <- taken
-	close(b.proposed)
-	b.awaitCommits()
+	b.finish(taken, raft.ErrLeadershipLost)
 
 	b.offer(1)
 	b.pack(1)

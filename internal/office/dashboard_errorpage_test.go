@@ -32,6 +32,8 @@ func TestAPageThatFailsAfterAChangeDoesNotDenyTheChange(t *testing.T) {
 		"overloaded, in German": {"de", "Stalls, Reihe A, Platz 2", 429, holdfast.Overloaded,
 			[]string{"Gesperrte Plätze: 1.", "Diese Seite kann nicht angezeigt werden", "gleich noch einmal"},
 			[]string{"nicht geklappt", "nothing was changed"}},
+		"a bug": {"en", "Stalls, Row A, Seat 2", 500, holdfast.Internal,
+			[]string{"Seats blocked: 1.", "This page cannot be shown", "open the page again"}, nil},
 		"after a refusal": {"en", "Stalls, Row A, Seat 1", 503, holdfast.Unavailable,
 			[]string{`class="notice bad"`, "That did not work", "nothing was changed"},
 			[]string{"This page cannot be shown", "open the page again"}},
@@ -56,4 +58,5 @@ func TestAPageThatIsMissingAfterAChangeSaysSo(t *testing.T) {
 	}
 	b.post(gala+"/block", "seats", "Stalls, Row A, Seat 2").
 		want(404, "Seats blocked: 1.", "This page cannot be shown", "no such event").lacks("did not work", "open the page again")
+	b.get("/dashboard/events/gone").want(404, "That did not work", "no such event")
 }
