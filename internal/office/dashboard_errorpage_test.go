@@ -60,3 +60,14 @@ func TestAPageThatIsMissingAfterAChangeSaysSo(t *testing.T) {
 		want(404, "Seats blocked: 1.", "This page cannot be shown", "no such event").lacks("did not work", "open the page again")
 	b.get("/dashboard/events/gone").want(404, "That did not work", "no such event")
 }
+
+// The page that was to show the notice has not loaded, and the person sends a form from another tab.
+func TestAFormThatFailsDoesNotShowAnEarlierSuccess(t *testing.T) {
+	t.Parallel()
+	b := newSite(t).as(holdfast.RoleOwner)
+	b.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	b.post(gala+"/block", "seats", "Stalls, Row A, Seat 2").want(http.StatusSeeOther)
+	b.readErr.Store(&holdfast.Error{Kind: holdfast.Unavailable, Message: "behind", RetryAfter: time.Hour})
+	b.post(gala+"/block", "seats", "Stalls, Row A, Seat 3").
+		want(503, "That did not work", "nothing was changed").lacks("Seats blocked")
+}

@@ -143,7 +143,8 @@ func (req *request) render(page string, data any) error {
 
 func (req *request) renderStatus(status int, page string, data any) error {
 	body, ok := req.d.verify(hashdomain.DashboardNotice, req.cookie(cookieNotice))
-	if ok && json.Unmarshal(body, &req.Notice) == nil {
+	// The answer to a form has its own result. The cookie has that of an earlier one.
+	if ok && req.Method == http.MethodGet && json.Unmarshal(body, &req.Notice) == nil {
 		req.setCookie(cookieNotice, "", -time.Second)
 	} else {
 		req.Notice.Text = req.translate(req.Notice.Text)
